@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
 @param PortalRequest stay
-@param SignInPages.Form model
+@param SignInPageController.Form model
 @template.page(stay = stay, title = "Account", at = "", content = @`
   <div class="head">
     <div><h1>You are ${stay.self().name()}</h1><p>What you do here is signed with a key of your own, and recorded in the audit log.</p></div>

@@ -3,7 +3,7 @@
 @import io.holdfast.portal.*
 @import io.holdfast.web.model.JobLabels
 @param PortalRequest stay
-@param MyDataPages.Backup model
+@param MyDataPageController.Backup model
 !{var job = model.job(); var row = model.row(); boolean runs = JobLabels.runs(row);}
 @template.page(stay = stay, title = "Backup of " + job.clientName(), at = "data", live = runs ? "1" : row.outcome().equals("one-site") ? "3" : "8", content = @`
   <div class="narrow center stack">

@@ -2,7 +2,7 @@
 @import io.holdfast.portal.*
 @import io.holdfast.web.model.RestoreSelection
 @param PortalRequest stay
-@param OwnerRestorePages.Choice model
+@param OwnerRestoreController.Choice model
 !{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().root();}
 @template.page(stay = stay, title = "Restore " + system.name(), at = "data", content = @`
   <div class="narrow center stack">
@@ -18,7 +18,7 @@
         <p class="soft">This folder was empty.</p>
       @else
         <ul class="tree">
-          @for(var entry : model.entries().subList(0, Math.min(OwnerRestorePages.ROWS, model.entries().size())))
+          @for(var entry : model.entries().subList(0, Math.min(OwnerRestoreController.ROWS, model.entries().size())))
             !{String name = RestoreSelection.name(entry.path()); String id = "e" + model.entries().indexOf(entry);}
             @if(entry.type().equals("directory"))
               <li><input type="checkbox" name="name" value="${entry.path()}" aria-label="All of ${name}"><a href="${model.link(entry.path())}">@template.kit.i("folder")<span class="path">${name.isBlank() ? "(only spaces)" : name}</span></a></li>
@@ -27,7 +27,7 @@
             @endif
           @endfor
         </ul>
-        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestorePages.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + OwnerRestorePages.ROWS)}">Next ${OwnerRestorePages.ROWS}</a>@endif</p>
+        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestoreController.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + OwnerRestoreController.ROWS)}">Next ${OwnerRestoreController.ROWS}</a>@endif</p>
       @endif
       @if(!model.point().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.point().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database itself.</p>@endif
       @template.where(stay, system, model.others())

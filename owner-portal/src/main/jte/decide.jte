@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
 @param PortalRequest stay
-@param OwnerRestorePages.Restore model
+@param OwnerRestoreController.Restore model
 !{var test = model.test(); var verdict = model.verdict(); var system = model.system(); boolean back = test.result().succeeded();}
 @template.page(stay = stay, title = "Test of " + system.name(), at = "tests", content = @`
   @if(verdict == null)

@@ -3,7 +3,7 @@
 @import io.holdfast.portal.*
 @import io.holdfast.web.model.DailyStatusChart
 @param PortalRequest stay
-@param AuditEvidencePages.Evidence model
+@param AuditEvidenceController.Evidence model
 !{var system = model.system(); var standing = stay.standing(system); var verdict = system.verdict(); var at = "/systems/" + system.id();}
 @template.page(stay = stay, title = "Evidence for " + system.name(), at = "tests", content = @`
   <div class="filters"><span class="end row">

@@ -2,7 +2,7 @@
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.portal.*
 @param PortalRequest stay
-@param SignInPages.Form model
+@param SignInPageController.Form model
 @template.door(stay = stay, title = "Sign in to see your data", action = "/login", error = model.error(), content = @`
   !{String provider = stay.provider();}
   @if(!provider.isEmpty())

@@ -1,8 +1,8 @@
-@import io.holdfast.web.model.BackupChoices
+@import io.holdfast.web.model.RestorePointChoices
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
 @param PortalRequest stay
-@param OwnerRestorePages.Choice choice
+@param OwnerRestoreController.Choice choice
 <div class="field"><label for="point">As it was</label><select id="point" name="point">
-  @for(var point : choice.points())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.point().piece())}">${stay.date(point.backupTime())}, ${Sizes.of(point.sizeBytes())}${BackupChoices.isWhole(point) ? "" : ", incomplete"}</option>@endfor
+  @for(var point : choice.points())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.point().piece())}">${stay.date(point.backupTime())}, ${Sizes.of(point.sizeBytes())}${RestorePointChoices.isWhole(point) ? "" : ", incomplete"}</option>@endfor
 </select></div>

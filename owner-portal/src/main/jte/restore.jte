@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
 @param PortalRequest stay
-@param OwnerRestorePages.Restore model
+@param OwnerRestoreController.Restore model
 !{var step = model.step(); var job = step.job();}
 @template.page(stay = stay, title = "Restore of " + model.system().name(), at = model.isTest() ? "tests" : "data", live = step.isRunning() ? "1" : null, content = @`
   <div class="narrow center stack">

@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.web.page.PageFormat
 @import io.holdfast.portal.*
-@import io.holdfast.web.model.RestoreJobStep
+@import io.holdfast.web.model.RestoreJobPageModel
 @param PortalRequest stay
-@param OwnerRestorePages.Restore model
+@param OwnerRestoreController.Restore model
 !{var step = model.step(); var job = step.job(); var chosen = step.plan().selection(); var counted = step.counted().orElse(null);}
 @template.page(stay = stay, title = "Check", at = model.isTest() ? "tests" : "data", live = step.isRunning() ? "1" : null, content = @`
   <form class="narrow center stack" method="post" action="/jobs/${job.id().toString()}/start">@template.kit.csrf(stay)
@@ -27,7 +27,7 @@
       @template.hints(job)
       @if(step.replaces() && !step.files().isEmpty())
         <ul class="steps" aria-label="Files">@for(var line : step.files())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
-        @if(step.files().size() == RestoreJobStep.ROWS)<p class="note">These are the first ${RestoreJobStep.ROWS}.</p>@endif
+        @if(step.files().size() == RestoreJobPageModel.ROWS)<p class="note">These are the first ${RestoreJobPageModel.ROWS}.</p>@endif
       @endif
       @if(model.mayStart() && step.replaces())<label class="choice"><input type="checkbox" name="overwrite" required><span>Overwrite them</span><small>What they hold now is lost, unless it was backed up.</small></label>@endif
       <div class="row">

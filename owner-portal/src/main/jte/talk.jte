@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
 @param PortalRequest stay
-@param MessagePages.Conversation model
+@param ConversationPageController.Conversation model
 !{var system = model.system(); var at = "/systems/" + system.id(); var standing = stay.standing(system);}
 @template.page(stay = stay, title = "Messages about " + system.name(), at = "data", live = "8", content = @`
   <div class="narrow center stack">

@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
 @param PortalRequest stay
-@param OwnerRestorePages.Choice model
+@param OwnerRestoreController.Choice model
 !{var system = model.system();}
 @template.page(stay = stay, title = "Test " + system.name(), at = "tests", content = @`
   <form class="narrow center stack" method="post" action="/systems/${system.id().toString()}/test">@template.kit.csrf(stay)

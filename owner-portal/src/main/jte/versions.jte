@@ -3,7 +3,7 @@
 @import io.holdfast.portal.*
 @import io.holdfast.web.model.RestoreSelection
 @param PortalRequest stay
-@param OwnerRestorePages.Versions model
+@param OwnerRestoreController.Versions model
 !{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var found = model.found(); boolean indexing = !found.gapsOf(FoundView.Cause.INDEXING).isEmpty();}
 @template.page(stay = stay, title = "Versions of a file", at = "data", live = indexing ? "2" : null, content = @`
   <form class="narrow center stack" method="post" action="${at}">@template.kit.csrf(stay)<input type="hidden" name="file" value="${model.file()}">

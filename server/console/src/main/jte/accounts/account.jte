@@ -3,7 +3,7 @@
 @import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.accounts.*
 @param ConsoleRequest visit
-@param AccountPages.Own model
+@param AccountPageController.Own model
 @template.kit.page(visit = visit, title = "Account", content = @`
 <div class="head">
   <div><h1>You are ${visit.name()}, ${visit.rights().title()}</h1><p>This session ends in ${PageFormat.span(java.time.Duration.between(visit.now(), model.until()).toSeconds())}. What you do is signed with a key of your own, and recorded in the audit log.</p></div>

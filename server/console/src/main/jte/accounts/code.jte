@@ -2,7 +2,7 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.accounts.*
 @param ConsoleRequest visit
-@param LoginPages.Form model
+@param LoginPageController.Form model
 @template.accounts.door(visit = visit, title = "Type the code from your app", action = "/login/code", error = model.error(), content = @`
   <input type="hidden" name="ticket" value="${model.subject()}">
   <div class="field"><label for="code">Code</label><input id="code" name="code" class="mono" autocomplete="one-time-code" autocapitalize="off" spellcheck="false" aria-describedby="lost" required autofocus>

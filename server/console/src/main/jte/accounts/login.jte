@@ -3,7 +3,7 @@
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.accounts.*
 @param ConsoleRequest visit
-@param LoginPages.Form model
+@param LoginPageController.Form model
 @template.accounts.door(visit = visit, title = "Sign in to the console", action = "/login", error = model.error(), content = @`
   @if(!model.subject().isEmpty())
     <a class="btn primary" href="${PageLinks.to("/login/sso", "back", visit.field("back"))}">@template.kit.i("seal")<span class="clip">Continue with ${model.subject()}</span></a>

@@ -1,4 +1,4 @@
-@import io.holdfast.web.model.BackupChoices
+@import io.holdfast.web.model.RestorePointChoices
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
@@ -56,9 +56,9 @@
         @for(var point : points.subList(0, Math.min(points.size(), model.shown())))
           <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.brief(String.join(", ", point.lacks()))}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif</td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>
-            <td>@template.kit.badge(BackupChoices.isGone(point) ? "bad" : model.isAtBoth(point) ? "good" : "warn", model.where(point))</td>
+            <td>@template.kit.badge(RestorePointChoices.isGone(point) ? "bad" : model.isAtBoth(point) ? "good" : "warn", model.where(point))</td>
             <td class="p2">${model.keptUntil(point)}</td>
-            <td class="num">@if(restores && !BackupChoices.isGone(point))<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif</td></tr>
+            <td class="num">@if(restores && !RestorePointChoices.isGone(point))<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif</td></tr>
         @endfor
         </tbody>
       </table>

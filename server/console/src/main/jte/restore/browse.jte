@@ -3,17 +3,17 @@
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.restore.*
-@import io.holdfast.web.model.BackupChoices
+@import io.holdfast.web.model.RestorePointChoices
 @import io.holdfast.web.model.RestoreSelection
 @param ConsoleRequest visit
-@param BrowseStep model
+@param RestoreBrowsePage model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var piece = model.piece();}
   @template.restore.head(visit, piece.clientName() + ", as it was on " + PageFormat.date(piece.backupTime()), java.util.List.of("/restore"))
   @template.kit.silent(model.silent())
-  @if(!BackupChoices.isWhole(piece))
+  @if(!RestorePointChoices.isWhole(piece))
     <div class="notice warn gap">@template.kit.i("warn")<div><b>This backup is incomplete.</b> ${piece.lacks().isEmpty() ? "It has only " + String.join(", ", piece.sources()) : "It lacks much of " + String.join(", ", piece.lacks())}.</div></div>
-  @elseif(!model.backups().isEmpty() && !BackupChoices.isWhole(model.backups().getFirst()))
+  @elseif(!model.backups().isEmpty() && !RestorePointChoices.isWhole(model.backups().getFirst()))
     <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${PageFormat.date(model.backups().getFirst().backupTime())} is incomplete.</div></div>
   @endif
   @if(!piece.dumps().isEmpty())
@@ -38,7 +38,7 @@
     <section class="stack" aria-labelledby="when"><h2 id="when">Another time</h2>
       <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())
         <div class="field"><label for="backup">Backup</label><select id="backup" name="piece">
-          @for(var backup : model.backups())<option value="${backup.piece().toString()}" selected="${backup.piece().equals(piece.piece())}">${BackupChoices.label(backup)}</option>@endfor
+          @for(var backup : model.backups())<option value="${backup.piece().toString()}" selected="${backup.piece().equals(piece.piece())}">${RestorePointChoices.label(backup)}</option>@endfor
         </select></div><button class="btn">Show</button></form>
       <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())<input type="hidden" name="client" value="${piece.clientName()}">
         <div class="field"><label for="day">Or the end of a day</label><input id="day" name="day" type="date" required></div><button class="btn">Show that day</button></form>

@@ -4,7 +4,7 @@
 @import io.holdfast.node.console.restore.*
 @import io.holdfast.web.model.RestoreSelection
 @param ConsoleRequest visit
-@param BrowseStep model
+@param RestoreBrowsePage model
 @template.restore.carried(null, "folder", RestoreSelection.parent(model.path()), model.via())
 <input type="hidden" name="name" value="${RestoreSelection.name(model.path())}">
 <fieldset class="stack"><legend>Version</legend>

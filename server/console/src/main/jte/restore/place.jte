@@ -1,4 +1,4 @@
-@param io.holdfast.node.console.restore.DestinationStep form
+@param io.holdfast.node.console.restore.RestoreDestinationPage form
 @param String place
 @param String label
 @param String note

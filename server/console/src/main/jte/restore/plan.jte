@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
-@import io.holdfast.web.model.RestoreJobStep
+@import io.holdfast.web.model.RestoreJobPageModel
 @param ConsoleRequest visit
-@param RestoreJobStep model
+@param RestoreJobPageModel model
 !{var chosen = model.plan().selection();}
 <p class="sentence"><b>${chosen.what()}</b> of ${chosen.piece().clientName()}, from the backup of <b>${PageFormat.date(chosen.piece().backupTime())}</b>, to <b>${model.plan().target()}</b> on ${model.plan().client()}.</p>
 @template.kit.error(model.error())

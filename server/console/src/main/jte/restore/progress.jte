@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
-@import io.holdfast.web.model.RestoreJobStep
+@import io.holdfast.web.model.RestoreJobPageModel
 @param ConsoleRequest visit
-@param RestoreJobStep model
+@param RestoreJobPageModel model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var job = model.job(); var done = job.progress();}
   <div class="head"><div><h1>${model.title()}</h1></div></div>

@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
-@import io.holdfast.web.model.RestoreJobStep
+@import io.holdfast.web.model.RestoreJobPageModel
 @param ConsoleRequest visit
-@param RestoreJobStep model
+@param RestoreJobPageModel model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var chosen = model.plan().selection(); var job = model.job(); var counted = model.counted().orElse(null);}
   @template.restore.head(visit, model.title(), java.util.List.of("/restore", chosen.browseLink(), chosen.whereLink()))

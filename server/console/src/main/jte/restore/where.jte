@@ -3,7 +3,7 @@
 @import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.restore.*
 @param ConsoleRequest visit
-@param DestinationStep model
+@param RestoreDestinationPage model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var chosen = model.selection(); var piece = chosen.piece();}
   @template.restore.head(visit, "Where should it go?", java.util.List.of("/restore", chosen.browseLink()))

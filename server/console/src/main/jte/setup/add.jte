@@ -1,7 +1,7 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.setup.*
 @param ConsoleRequest visit
-@param ClientOnboarding.Form model
+@param ClientOnboardingProgress.Form model
 @template.kit.page(visit = visit, title = "Add a client", content = @`
 <div class="head"><div><a class="crumb" href="/start">First steps</a><h1>Which system do you want to back up?</h1><p>Its host name and its folders are enough; give an address only where the nodes know it by another. Then you get one command to paste on it.</p></div></div>
 @template.setup.wizard(0)

@@ -3,7 +3,7 @@
 @import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.setup.*
 @param ConsoleRequest visit
-@param ClientOnboarding model
+@param ClientOnboardingProgress model
 !{var backup = model.backup();}
 @template.kit.page(visit = visit, title = "Set up " + model.name(), content = @`
 <div id="stage" data-live="${model.isRunning() ? "1" : "8"}">

@@ -107,7 +107,7 @@ final class CatalogChangeApplier {
         if (!tables.pieces().existsById(id)) {
             throw new CatalogException.NotFound(database, piece);
         }
-        CatalogLimits.check("reason", reason, CatalogLimits.REASON);
+        CatalogColumnLimits.check("reason", reason, CatalogColumnLimits.REASON);
         Tombstone tombstone = new Tombstone(piece, reason, epoch);
         bury(tombstone);
         return append(new CatalogChange.Forgotten(tombstone));
@@ -177,12 +177,13 @@ final class CatalogChangeApplier {
                         new DeferredChangeEntity(
                                 new DeferredChangeEntity.Key(origin.toString(), seq),
                                 piece.toString(),
-                                why.substring(0, Math.min(why.length(), CatalogLimits.REASON))));
+                                why.substring(
+                                        0, Math.min(why.length(), CatalogColumnLimits.REASON))));
     }
 
     /** Puts a row where there is none, or over a rebuilt one. False: it is there already. */
     boolean place(CatalogRow row, boolean rebuilt) throws CatalogException {
-        CatalogLimits.check(row);
+        CatalogColumnLimits.check(row);
         String id = row.piece().toString();
         PieceEntity there = tables.pieces().findById(id).orElse(null);
         if (there == null) {

@@ -43,7 +43,7 @@ import java.util.function.Supplier;
  * The gRPC client of {@link CatalogService}. Blocking; thread-safe. Every request may be retried after
  * {@link RemoteException.Unknown}. The caller owns the channel.
  */
-public final class CatalogClient implements CatalogHistory {
+public final class CatalogClient implements BackupHistoryStore {
     private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(30);
     private static final int REBUILD_BYTES = 1 << 20;
 

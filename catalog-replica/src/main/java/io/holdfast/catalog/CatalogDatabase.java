@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  * same transaction.
  *
  * <p><b>Acknowledged means fsynced.</b> A method that writes returns after the commit is on disk.
- * Both databases do that themselves; {@link DurabilityCheck} checks when opening that they are set to. What
+ * Both databases do that themselves; {@link DurableCommitConfigCheck} checks when opening that they are set to. What
  * is not known to be durable is not given out by {@link #readOutbox}: the other site must never know
  * a change that this one can still lose, because its sequence number would be used again.
  *
@@ -63,7 +63,7 @@ public final class CatalogDatabase implements AutoCloseable {
     private final boolean mariaDb;
     private final SynchronousTransactionManager<Connection> transactions;
     private final CatalogTables tables;
-    private final PieceCounts counts;
+    private final PieceCountCache counts;
     private final UUID database;
     private final AtomicLong durableSeq = new AtomicLong();
     private volatile Consumer<String> broken = why -> {};
@@ -91,7 +91,7 @@ public final class CatalogDatabase implements AutoCloseable {
         this.mariaDb = config.isMariaDb();
         this.transactions = CatalogBeanContext.transactions(context);
         this.tables = CatalogTables.of(context);
-        this.counts = new PieceCounts(client -> read(() -> tables.history().pieces(client)));
+        this.counts = new PieceCountCache(client -> read(() -> tables.history().pieces(client)));
         EpochFenceEntity row =
                 transactions.executeWrite(status -> {
                     if (tables.fence().lock() == 0) {
@@ -126,7 +126,8 @@ public final class CatalogDatabase implements AutoCloseable {
         ApplicationContext context = null;
         try {
             context = CatalogBeanContext.start(config, seams.settings());
-            String product = DurabilityCheck.check(config, CatalogBeanContext.dataSource(context));
+            String product =
+                    DurableCommitConfigCheck.check(config, CatalogBeanContext.dataSource(context));
             return new CatalogDatabase(config, context, lock, product, seams);
         } catch (RuntimeException | IOException e) {
             if (context != null) {
@@ -321,13 +322,13 @@ public final class CatalogDatabase implements AutoCloseable {
                 });
     }
 
-    /** Durably records backup outcomes; see {@link CatalogHistory}. */
+    /** Durably records backup outcomes; see {@link BackupHistoryStore}. */
     public AddHistoryReply addHistory(Epoch epoch, AddHistoryRequest news) throws CatalogException {
-        HistoryTables.check(news);
+        BackupHistoryTables.check(news);
         return write(epoch, _ -> tables.history().add(news));
     }
 
-    /** Answers a question of {@link CatalogHistory}. */
+    /** Answers a question of {@link BackupHistoryStore}. */
     public ReadHistoryReply readHistory(ReadHistoryRequest question) throws CatalogException {
         return read(() -> tables.history().read(question))
                 .addAllPieces(question.hasPieces() ? counts.of(question.getOnlyList()) : List.of())
@@ -575,7 +576,7 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     private void tellIfBroken(RuntimeException thrown) {
-        String why = DurabilityCheck.whyBroken(thrown);
+        String why = DurableCommitConfigCheck.whyBroken(thrown);
         if (why != null) {
             broken.accept(why);
         }

@@ -33,7 +33,7 @@ import io.holdfast.catalog.proto.v1.StatusReply;
 import io.holdfast.catalog.proto.v1.StatusRequest;
 import io.holdfast.catalog.proto.v1.SweepReply;
 import io.holdfast.catalog.proto.v1.SweepRequest;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.transport.auth.RequestContextCheck;
@@ -79,7 +79,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
             UUID cluster,
             EpochGuard guard,
             PiecePresenceCheck gate,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         this.database = database;
         this.check = new RequestContextCheck(cluster, guard, alarms);
         this.gate = gate;

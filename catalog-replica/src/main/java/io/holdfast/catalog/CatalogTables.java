@@ -24,7 +24,7 @@ record CatalogTables(
         ReplicationCursorRepository applied,
         DeferredChangeRepository asides,
         EpochFenceRepository fence,
-        HistoryTables history) {
+        BackupHistoryTables history) {
     static CatalogTables of(ApplicationContext context) {
         return new CatalogTables(
                 context.getBean(PieceRepository.class),
@@ -34,7 +34,7 @@ record CatalogTables(
                 context.getBean(ReplicationCursorRepository.class),
                 context.getBean(DeferredChangeRepository.class),
                 context.getBean(EpochFenceRepository.class),
-                new HistoryTables(context.getBean(JdbcOperations.class)));
+                new BackupHistoryTables(context.getBean(JdbcOperations.class)));
     }
 
     /** The last entry of another database's outbox that is applied or set aside here; 0 for none. */

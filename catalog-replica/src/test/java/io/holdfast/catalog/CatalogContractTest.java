@@ -691,7 +691,7 @@ abstract class CatalogContractTest {
     }
 
     private static ReadHistoryRequest.Builder today() {
-        return ReadHistoryRequest.newBuilder().setDay(CatalogHistory.day(SampleRows.START));
+        return ReadHistoryRequest.newBuilder().setDay(BackupHistoryStore.day(SampleRows.START));
     }
 
     @Test

@@ -113,12 +113,12 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                                             .setMicros(SampleRows.START))
                             .build());
             assertThat(tables(catalog))
-                    .containsExactlyInAnyOrderElementsOf(CatalogMigration.TABLES);
+                    .containsExactlyInAnyOrderElementsOf(CatalogDatabaseCopier.TABLES);
         }
         List<Object> all = everything(start);
 
         assertThatThrownBy(() ->
-                        CatalogMigration.move(
+                        CatalogDatabaseCopier.move(
                                 start,
                                 there,
                                 _ -> {},
@@ -126,7 +126,7 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                                     throw new IOException("broke off");
                                 }))
                 .hasMessage("broke off");
-        assertThat(CatalogMigration.move(start, there, _ -> {}, () -> {}))
+        assertThat(CatalogDatabaseCopier.move(start, there, _ -> {}, () -> {}))
                 .containsEntry("piece_optional", 1206L)
                 .doesNotContainValue(0L);
         assertThat(everything(there)).isEqualTo(all);
@@ -134,11 +134,11 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                 .as("the old one has another identity")
                 .doesNotContain(identity);
 
-        assertThatThrownBy(() -> CatalogMigration.move(there, there, _ -> {}, () -> {}))
+        assertThatThrownBy(() -> CatalogDatabaseCopier.move(there, there, _ -> {}, () -> {}))
                 .hasMessageContaining("already");
-        assertThatThrownBy(() -> CatalogMigration.move(there, start, _ -> {}, () -> {}))
+        assertThatThrownBy(() -> CatalogDatabaseCopier.move(there, start, _ -> {}, () -> {}))
                 .hasMessageContaining("Name an empty database");
-        CatalogMigration.move(there, back, _ -> {}, () -> {});
+        CatalogDatabaseCopier.move(there, back, _ -> {}, () -> {});
         assertThat(everything(back)).isEqualTo(all);
     }
 

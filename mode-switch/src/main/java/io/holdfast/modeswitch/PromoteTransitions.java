@@ -37,7 +37,7 @@ final class PromoteTransitions {
                                     + sights(e)
                                     + ". Use switchover for a planned move, or --force if it must"
                                     + " not go on.");
-                } else if (StretchedClusterPhase.operatorTakesOver(d, e)) {
+                } else if (StretchedClusterTransitions.operatorTakesOver(d, e)) {
                     return;
                 } else {
                     seal(d, forkEpoch(d), EpochChangeKind.FORCED);

@@ -161,7 +161,7 @@ public sealed interface SiteEvent {
     record CaughtUp() implements SiteEvent {}
 
     /** A site is added or removed: the MBR that says so is on this member's disk. */
-    record SitesChanged(SiteConfig config) implements SiteEvent {}
+    record SitesChanged(SiteStateMachineConfig config) implements SiteEvent {}
 
     /** Time has passed on a monotonic clock. */
     record Tick(long elapsedMillis) implements SiteEvent {}

@@ -30,7 +30,7 @@ import java.util.TreeSet;
  * @param group the Raft group, in P3
  */
 public record SiteState(
-        SiteConfig config,
+        SiteStateMachineConfig config,
         SiteRole role,
         Epoch epoch,
         Epoch lineage,
@@ -128,7 +128,7 @@ public record SiteState(
     }
 
     /** A member whose disk has not been read. */
-    public static SiteState booting(SiteConfig config) {
+    public static SiteState booting(SiteStateMachineConfig config) {
         Epoch none = new Epoch(0, Site.LOCAL);
         return new SiteState(
                 config,

@@ -18,7 +18,7 @@ final class SiteStateBuilder {
     private static final Map<SiteRole, Set<SiteRole>> EDGES = edges();
 
     final EnabledProtocolRules rules;
-    SiteConfig config;
+    SiteStateMachineConfig config;
     final List<SiteEffect> effects = new ArrayList<>(4);
     SiteRole role;
     Epoch epoch;
@@ -54,8 +54,8 @@ final class SiteStateBuilder {
         group = state.group();
     }
 
-    SiteTransition decision() {
-        return new SiteTransition(
+    SiteStepResult decision() {
+        return new SiteStepResult(
                 new SiteState(
                         config,
                         role,

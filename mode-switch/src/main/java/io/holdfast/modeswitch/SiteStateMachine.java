@@ -102,7 +102,7 @@ package io.holdfast.modeswitch;
  *     already</td></tr>
  * </table>
  *
- * <p>See {@link TopologyChanges} for adding and removing sites, {@link StorageNodeTransitions} for storage nodes, {@code DESIGN.md} for
+ * <p>See {@link TopologyChangeSteps} for adding and removing sites, {@link StorageNodeTransitions} for storage nodes, {@code DESIGN.md} for
  * design decisions, and {@link ProtocolRule} for the individual rules.
  */
 public final class SiteStateMachine {
@@ -113,11 +113,11 @@ public final class SiteStateMachine {
      *
      * @throws IllegalStateException for a transition that the table does not have, naming both states
      */
-    public static SiteTransition step(SiteState state, SiteEvent event) {
+    public static SiteStepResult step(SiteState state, SiteEvent event) {
         return step(state, event, EnabledProtocolRules.ALL);
     }
 
-    static SiteTransition step(SiteState state, SiteEvent event, EnabledProtocolRules rules) {
+    static SiteStepResult step(SiteState state, SiteEvent event, EnabledProtocolRules rules) {
         SiteStateBuilder d = new SiteStateBuilder(state, rules);
         boolean invented = !d.isMember(speaker(d, event)) && rules.has(ProtocolRule.MEMBERS_ALONE);
         if (d.config.isStorageNode()) {
@@ -166,23 +166,23 @@ public final class SiteStateMachine {
             case SiteEvent.PeerInTime e -> SyncModeTransitions.peerInTime(d);
             case SiteEvent.ReplicationCommitted e -> SyncModeTransitions.committed(d, e);
             case SiteEvent.CaughtUp e -> SyncModeTransitions.caughtUp(d);
-            case SiteEvent.SitesChanged e -> TopologyChanges.changed(d, e.config());
+            case SiteEvent.SitesChanged e -> TopologyChangeSteps.changed(d, e.config());
             case SiteEvent.Tick e -> tick(d, e.elapsedMillis());
-            case SiteEvent.GroupShape e -> StretchedClusterPhase.shape(d, e);
-            case SiteEvent.RaftLeading e -> StretchedClusterPhase.leading(d, e);
-            case SiteEvent.RaftMajority e -> StretchedClusterPhase.majority(d, e);
-            case SiteEvent.RaftFollowing e -> StretchedClusterPhase.following(d, e);
-            case SiteEvent.EpochApplied e -> StretchedClusterPhase.epochApplied(d, e);
+            case SiteEvent.GroupShape e -> StretchedClusterTransitions.shape(d, e);
+            case SiteEvent.RaftLeading e -> StretchedClusterTransitions.leading(d, e);
+            case SiteEvent.RaftMajority e -> StretchedClusterTransitions.majority(d, e);
+            case SiteEvent.RaftFollowing e -> StretchedClusterTransitions.following(d, e);
+            case SiteEvent.EpochApplied e -> StretchedClusterTransitions.epochApplied(d, e);
             case SiteEvent.DataStanding e -> d.group = d.group.backups(e.backupsProtected());
-            case SiteEvent.AutoFailover e -> StretchedClusterPhase.autoFailover(d, e);
-            case SiteEvent.WitnessAsked e -> StretchedClusterPhase.witnessAsked(d, e);
-            case SiteEvent.WitnessAnswered e -> StretchedClusterPhase.witnessAnswered(d, e);
+            case SiteEvent.AutoFailover e -> StretchedClusterTransitions.autoFailover(d, e);
+            case SiteEvent.WitnessAsked e -> StretchedClusterTransitions.witnessAsked(d, e);
+            case SiteEvent.WitnessAnswered e -> StretchedClusterTransitions.witnessAnswered(d, e);
         }
     }
 
     private static void tick(SiteStateBuilder d, long elapsedMillis) {
         if (d.config.profile().isP3()) {
-            StretchedClusterPhase.tick(d, elapsedMillis);
+            StretchedClusterTransitions.tick(d, elapsedMillis);
         }
         switch (d.role) {
             case SEALING, PROMOTING -> PromoteTransitions.tick(d, elapsedMillis);

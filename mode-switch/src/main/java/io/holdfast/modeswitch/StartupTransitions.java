@@ -77,7 +77,7 @@ final class StartupTransitions {
 
     static void peerReport(SiteStateBuilder d, SiteEvent.PeerReport e) {
         if (d.config.profile().isP3()) {
-            StretchedClusterPhase.heardOf(d, e.member());
+            StretchedClusterTransitions.heardOf(d, e.member());
         }
         boolean sameLineage = d.group.stretched() && e.lineage().equals(d.lineage);
         // Elected in the lineage that it has to join, as it was fenced or has promised, and has not

@@ -36,7 +36,7 @@ public enum WriteAckRules {
      * The limits of a wait.
      *
      * @param syncMillis in CATCHUP; see {@link #SYNC_MILLIS}
-     * @param limitMillis in any state; above {@link SiteConfig#degradeMillis()}, so that R1 comes first
+     * @param limitMillis in any state; above {@link SiteStateMachineConfig#degradeMillis()}, so that R1 comes first
      */
     public record Limits(long syncMillis, long limitMillis) {}
 

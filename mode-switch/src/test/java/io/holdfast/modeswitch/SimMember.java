@@ -16,7 +16,7 @@ final class SimMember {
     final double clockRate;
 
     // ---- on disk
-    SiteConfig config;
+    SiteStateMachineConfig config;
 
     /** Of the MBR that {@link #config} is from. */
     Epoch configEpoch;
@@ -93,7 +93,8 @@ final class SimMember {
 
     long acceptedAnswersFrom;
 
-    SimMember(int index, SiteConfig config, double clockRate, int members, Epoch first) {
+    SimMember(
+            int index, SiteStateMachineConfig config, double clockRate, int members, Epoch first) {
         this.index = index;
         this.config = config;
         this.id = config.self();

@@ -393,7 +393,7 @@ final class SimOperator {
 
     /** Whether nothing comes of it but the refusal. */
     private static boolean refused(SimMember m, SiteEvent asked, EnabledProtocolRules rules) {
-        SiteTransition decision = SiteStateMachine.step(m.state, asked, rules);
+        SiteStepResult decision = SiteStateMachine.step(m.state, asked, rules);
         return decision.state().equals(m.state)
                 && decision.effects().size() == 1
                 && decision.effects().getFirst() instanceof SiteEffect.Refuse;

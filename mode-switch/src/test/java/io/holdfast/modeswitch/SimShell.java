@@ -584,7 +584,7 @@ final class SimShell {
         if (book == null
                 || !book.epoch().equals(m.state.epoch())
                 || !book.lineage().equals(m.log.group.uuid)) {
-            SiteConfig c = m.config;
+            SiteStateMachineConfig c = m.config;
             Set<String> own = new TreeSet<>(c.ownMembers());
             own.remove(m.id);
             book =

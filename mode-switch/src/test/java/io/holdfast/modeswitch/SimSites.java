@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Sites come and go in the midst of everything else ({@link TopologyChanges}). A site that was removed goes on running,
+ * Sites come and go in the midst of everything else ({@link TopologyChangeSteps}). A site that was removed goes on running,
  * and operators go on forcing it. Does nothing in the profiles whose sites stay.
  */
 final class SimSites {
@@ -56,15 +56,15 @@ final class SimSites {
                 : !m.config.membersOf(other.site()).isEmpty();
     }
 
-    private SiteConfig config(SimMember m, Listed sites) {
-        SiteConfig c = m.config;
+    private SiteStateMachineConfig config(SimMember m, Listed sites) {
+        SiteStateMachineConfig c = m.config;
         Set<String> peers = new TreeSet<>();
         for (SimMember o : world.members) {
             if (sites.has(o) && o.site() == (m.site() == Site.DR ? Site.LOCAL : Site.DR)) {
                 peers.add(o.id);
             }
         }
-        return new SiteConfig(
+        return new SiteStateMachineConfig(
                 c.site(),
                 c.self(),
                 c.ownMembers(),
@@ -112,12 +112,13 @@ final class SimSites {
         boolean isNewer = sites.revision() > m.config.revision();
         boolean yields =
                 world.rules.has(ProtocolRule.LOST_MBR_YIELDS)
-                        && TopologyChanges.hasLost(m.configEpoch, epoch, isNewer, m.diskPromise);
+                        && TopologyChangeSteps.hasLost(
+                                m.configEpoch, epoch, isNewer, m.diskPromise);
         if (older && world.rules.has(ProtocolRule.SITES_NEVER_GO_BACK) && !yields) {
             return;
         }
         m.configEpoch = epoch;
-        SiteConfig next = config(m, sites);
+        SiteStateMachineConfig next = config(m, sites);
         if (!next.equals(m.config)) {
             world.trace(m, "has %s", sites);
             if (!next.peerMembers().equals(m.config.peerMembers())) {
@@ -173,16 +174,16 @@ final class SimSites {
     }
 
     private boolean isKnown(SimMember m, Listed now, boolean otherSiteToo) {
-        Map<String, TopologyChanges.MemberReport> heard = new HashMap<>();
+        Map<String, TopologyChangeSteps.MemberReport> heard = new HashMap<>();
         for (SimMember o : world.members) {
             if (o.running() && o.pausedUntil <= world.now && world.net.bothWays(m, o)) {
                 heard.put(
                         o.id,
-                        new TopologyChanges.MemberReport(
+                        new TopologyChangeSteps.MemberReport(
                                 o.state.config().revision(), o.diskPromise));
             }
         }
-        return TopologyChanges.behind(m.state, now.revision(), heard, otherSiteToo).isEmpty();
+        return TopologyChangeSteps.behind(m.state, now.revision(), heard, otherSiteToo).isEmpty();
     }
 
     private void write(SimMember m, SimLog log, Listed next) {

@@ -135,7 +135,8 @@ final class Simulation {
             Set<String> peer,
             FailoverProfile decides,
             Epoch first) {
-        SiteConfig config = new SiteConfig(site, id, own, peer, 300, 60, 900, decides);
+        SiteStateMachineConfig config =
+                new SiteStateMachineConfig(site, id, own, peer, 300, 60, 900, decides);
         double rate = profile.witness ? 0.75 + random.nextInt(3) * 0.25 : 1;
         return new SimMember(index, config, rate, 2 * profile.size + 1, first);
     }
@@ -602,7 +603,7 @@ final class Simulation {
     void step(SimMember m, SiteEvent event) {
         counts.events++;
         SiteState before = m.state;
-        SiteTransition decision = SiteStateMachine.step(before, event, rules);
+        SiteStepResult decision = SiteStateMachine.step(before, event, rules);
         SiteState after = decision.state();
         m.state = after;
         if (before.role() != after.role()) {

@@ -15,24 +15,25 @@ class SiteStateMachineTest {
     private static final Epoch E1 = Epoch.parse("1.local");
     private static final Epoch E2 = Epoch.parse("2.dr");
     private static final Epoch E3 = Epoch.parse("3.local");
-    private static final SiteConfig SMALL_LOCAL =
-            SiteConfig.of(Site.LOCAL, "l1", Set.of("l1"), Set.of("d1"));
-    private static final SiteConfig SMALL_DR =
-            SiteConfig.of(Site.DR, "d1", Set.of("d1"), Set.of("l1"));
-    private static final SiteConfig DR =
-            SiteConfig.of(Site.DR, "d1", Set.of("d1", "d2", "d3"), Set.of("l1", "l2", "l3"));
+    private static final SiteStateMachineConfig SMALL_LOCAL =
+            SiteStateMachineConfig.of(Site.LOCAL, "l1", Set.of("l1"), Set.of("d1"));
+    private static final SiteStateMachineConfig SMALL_DR =
+            SiteStateMachineConfig.of(Site.DR, "d1", Set.of("d1"), Set.of("l1"));
+    private static final SiteStateMachineConfig DR =
+            SiteStateMachineConfig.of(
+                    Site.DR, "d1", Set.of("d1", "d2", "d3"), Set.of("l1", "l2", "l3"));
 
     /** Steps one machine and keeps what it did last. */
     private static final class Driver {
         SiteState state;
         List<SiteEffect> last = new ArrayList<>();
 
-        Driver(SiteConfig config) {
+        Driver(SiteStateMachineConfig config) {
             state = SiteState.booting(config);
         }
 
         Driver on(SiteEvent event) {
-            SiteTransition decision = SiteStateMachine.step(state, event);
+            SiteStepResult decision = SiteStateMachine.step(state, event);
             state = decision.state();
             last = decision.effects();
             return this;
@@ -237,7 +238,7 @@ class SiteStateMachineTest {
                         .on(new SiteEvent.PromiseDurable("d2", E2))
                         .expect(SiteRole.PROMOTING, "ReadTails");
         assertThat(after.last).contains(new SiteEffect.ReadTails(E2, all));
-        after.on(new SiteEvent.Tick(SiteConfig.ATTEMPT_MILLIS / 3))
+        after.on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS / 3))
                 .expect(SiteRole.PROMOTING) // it takes as long as any log
                 .on(logs(all, Set.of("d1", "d2")))
                 .expect(SiteRole.PROMOTING, "CloseLineage", "OpenLineage");
@@ -272,12 +273,15 @@ class SiteStateMachineTest {
 
     @Test
     void aPromotionThatTakesTooLongSaysWhatItWaitedFor() {
-        assertThat(oneLogOfTwo().on(new SiteEvent.Tick(SiteConfig.ATTEMPT_MILLIS)).refusal())
+        assertThat(
+                        oneLogOfTwo()
+                                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
+                                .refusal())
                 .contains("the logs of [d1, d3] were not read");
         assertThat(
                         oneLogOfTwo()
                                 .on(new SiteEvent.TailsRead(E2, Set.of("d1", "d3")))
-                                .on(new SiteEvent.Tick(SiteConfig.ATTEMPT_MILLIS))
+                                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
                                 .refusal())
                 .contains("its cluster state could not be opened");
     }
@@ -288,7 +292,7 @@ class SiteStateMachineTest {
                 new Driver(DR)
                         .booted(SiteRole.STANDBY, E1, E1)
                         .on(new SiteEvent.OperatorFailover(true, List.of()))
-                        .on(new SiteEvent.Tick(SiteConfig.ATTEMPT_MILLIS))
+                        .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
                         .expect(SiteRole.STANDBY, "PersistRole", "Refuse");
         assertThat(dr.state.promise()).isEqualTo(E2);
         dr.on(new SiteEvent.OperatorFailover(true, List.of()))
@@ -357,7 +361,8 @@ class SiteStateMachineTest {
 
     @Test
     void t5GoesAboveAMoveThatAnAbsentMemberMayHavePromised() {
-        SiteConfig three = SiteConfig.of(Site.LOCAL, "l1", DR.peerMembers(), DR.ownMembers());
+        SiteStateMachineConfig three =
+                SiteStateMachineConfig.of(Site.LOCAL, "l1", DR.peerMembers(), DR.ownMembers());
         SiteEvent force = new SiteEvent.OperatorFailover(true, List.of());
         assertThat(new Driver(three).booted(SiteRole.ACTIVE, E1, E1).on(force).state.promise())
                 .isEqualTo(E3);
@@ -413,7 +418,7 @@ class SiteStateMachineTest {
                 .expect(SiteRole.SEALING, "PersistRole", "PersistPromise", "CloseAckGate")
                 .on(new SiteEvent.PromiseDurable("d1", E2))
                 .expect(SiteRole.PROMOTING, "ReadTails")
-                .on(new SiteEvent.Tick(SiteConfig.ATTEMPT_MILLIS))
+                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
                 .expect(SiteRole.AWAIT_CONFIRM, "AskConfirmation");
         assertThat(dr.state.promise()).isEqualTo(E2);
     }
@@ -471,7 +476,7 @@ class SiteStateMachineTest {
         synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of()))
                 .on(new SiteEvent.Drained())
                 .on(new SiteEvent.BarrierReached())
-                .on(new SiteEvent.Tick(SiteConfig.ATTEMPT_MILLIS - 1))
+                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS - 1))
                 .expect(SiteRole.DRAINING)
                 .on(new SiteEvent.Tick(1))
                 .expect(SiteRole.STANDBY, "PersistRole", "TakeBack");
@@ -488,7 +493,8 @@ class SiteStateMachineTest {
     /** It heard of the promise from the one that hands over, before it was asked itself. */
     @Test
     void t8bAFencedMemberPromisesTheOtherSitesEpochToWhoeverAsks() {
-        SiteConfig two = SiteConfig.of(Site.LOCAL, "l1", Set.of("l1", "l2"), Set.of("d1"));
+        SiteStateMachineConfig two =
+                SiteStateMachineConfig.of(Site.LOCAL, "l1", Set.of("l1", "l2"), Set.of("d1"));
         new Driver(two)
                 .booted(SiteRole.ACTIVE, E1, E1)
                 .on(report("l2", E2, 7))

@@ -15,14 +15,15 @@ class StorageNodeTransitionsTest {
     private static final Epoch HOME = new Epoch(3, Site.LOCAL);
 
     private SiteState state =
-            SiteState.booting(SiteConfig.of(Site.LOCAL, "l4", Set.of("l1"), Set.of("d1")));
+            SiteState.booting(
+                    SiteStateMachineConfig.of(Site.LOCAL, "l4", Set.of("l1"), Set.of("d1")));
 
     StorageNodeTransitionsTest() {
         step(new SiteEvent.Booted(SiteRole.STANDBY, FIRST, FIRST, FIRST, "", 0));
     }
 
     private List<SiteEffect> step(SiteEvent event) {
-        SiteTransition decision = SiteStateMachine.step(state, event);
+        SiteStepResult decision = SiteStateMachine.step(state, event);
         state = decision.state();
         assertThat(state.role()).isEqualTo(SiteRole.STANDBY);
         assertThat(state.mayCommand()).isFalse();

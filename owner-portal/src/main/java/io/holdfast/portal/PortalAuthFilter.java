@@ -21,10 +21,10 @@ final class PortalAuthFilter extends AuthFilter<PortalRequest> {
     /** Of a form with a page of long names of files. */
     private static final int MOST_BYTES = 128 << 10;
 
-    private final NodeSelector cluster;
+    private final ApiNodeSelector cluster;
     private final InstantSource clock;
 
-    PortalAuthFilter(NodeSelector cluster, InstantSource clock) {
+    PortalAuthFilter(ApiNodeSelector cluster, InstantSource clock) {
         super(PortalRequest.class);
         this.cluster = cluster;
         this.clock = clock;

@@ -48,14 +48,14 @@ public final class PortalRequest extends WebExchange {
                     PortalRequest.class.getClassLoader(),
                     "gg.jte.generated.portal");
 
-    private final NodeSelector cluster;
+    private final ApiNodeSelector cluster;
     private final Instant now;
     private String session = "";
     private Optional<PortalApi.Self> self = Optional.empty();
     private Optional<WarningBanner> banner = Optional.empty();
     private @Nullable List<OwnerApi.Owned> systems;
 
-    PortalRequest(HttpRequest<?> request, NodeSelector cluster, Instant now) {
+    PortalRequest(HttpRequest<?> request, ApiNodeSelector cluster, Instant now) {
         super(request);
         this.cluster = cluster;
         this.now = now;

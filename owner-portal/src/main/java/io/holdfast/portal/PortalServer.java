@@ -1,6 +1,6 @@
 package io.holdfast.portal;
 
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.config.PortalConfig;
 import io.holdfast.common.config.PortalRunner;
 import io.holdfast.node.api.Origin;
@@ -46,8 +46,8 @@ public final class PortalServer implements PortalRunner {
         (ends.isBefore(InstantSource.system().instant().plus(WARNED)) ? LOG.atWarn() : LOG.atInfo())
                 .log("The certificate of portal {} ends at {}", tls.identity().id(), ends);
         HttpClient pool = TlsIdentity.pool(tls);
-        NodeSelector cluster =
-                NodeSelector.of(
+        ApiNodeSelector cluster =
+                ApiNodeSelector.of(
                         config.nodes(), node -> RestClient.of(pool, new TlsIdentity(tls), node));
         JobStatsStore stats = JobStatsStore.open(config);
         JobFeedConsumer follower =
@@ -79,7 +79,7 @@ public final class PortalServer implements PortalRunner {
 
     static PageServer start(
             Endpoint at,
-            NodeSelector cluster,
+            ApiNodeSelector cluster,
             JobStatsStore stats,
             JobFeedConsumer follower,
             HttpsCertificate certificate)
@@ -87,7 +87,7 @@ public final class PortalServer implements PortalRunner {
         return PageServer.serve(
                 PortalConfig.ENABLED,
                 "The portal cannot listen at " + at + "; see 'listen' in its portal.yml",
-                Endpoint.of(BindAddress.host(at.host()), at.requirePort()),
+                Endpoint.of(BindAddressChooser.host(at.host()), at.requirePort()),
                 cluster,
                 stats,
                 follower,

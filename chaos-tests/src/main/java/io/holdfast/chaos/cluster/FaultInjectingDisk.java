@@ -1,7 +1,7 @@
 package io.holdfast.chaos.cluster;
 
-import io.holdfast.chaos.fault.DiskFull;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.chaos.fault.FillableDisk;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** The data folder of a test machine, with fault injection. Thread-safe. */
 final class FaultInjectingDisk implements AutoCloseable {
     private final Path folder;
-    private volatile @Nullable DiskFull small;
+    private volatile @Nullable FillableDisk small;
 
     FaultInjectingDisk(Path folder) {
         this.folder = folder;
@@ -25,7 +25,7 @@ final class FaultInjectingDisk implements AutoCloseable {
         Path before = folder.resolveSibling(folder.getFileName() + ".before");
         Files.createDirectories(folder);
         Files.move(folder, before);
-        small = DiskFull.mount(folder, bytes);
+        small = FillableDisk.mount(folder, bytes);
         List<String> copy = List.of("cp", "-a", before + "/.", folder.toString());
         try {
             if (new ProcessBuilder(copy).inheritIO().start().waitFor() != 0) {
@@ -38,7 +38,7 @@ final class FaultInjectingDisk implements AutoCloseable {
     }
 
     /** The file system that {@link #limit} has made. */
-    DiskFull limited() {
+    FillableDisk limited() {
         if (small == null) {
             throw new IllegalStateException("the disk " + folder + " has no limit");
         }

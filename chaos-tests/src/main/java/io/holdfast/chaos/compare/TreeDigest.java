@@ -152,9 +152,9 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                 if (type == TreeEntry.Type.SYMLINK) {
                     target = linkTarget(path);
                 }
-                extended = TreeEntry.hex(ExtendedAttributes.read(bytes));
+                extended = TreeEntry.hex(XattrReader.read(bytes));
                 if (type == TreeEntry.Type.FILE || type == TreeEntry.Type.DIRECTORY) {
-                    flags = FileFlags.read(bytes);
+                    flags = ChattrFlagReader.read(bytes);
                 }
             } catch (IOException e) {
                 unread = Optional.of(String.valueOf(e.getMessage()));

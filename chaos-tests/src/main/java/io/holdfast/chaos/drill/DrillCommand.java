@@ -124,10 +124,10 @@ final class DrillCommand implements Callable<Integer> {
                         "A pool keeps nothing in a bucket: omit --storages or --local-storage.");
             }
             source = source(directory, home());
-            if (!inBucket(topology).isEmpty() && Files.notExists(DrillBucket.server(home()))) {
+            if (!inBucket(topology).isEmpty() && Files.notExists(DrillS3Server.server(home()))) {
                 throw new IllegalArgumentException(
                         "There is no S3 server at "
-                                + DrillBucket.server(home())
+                                + DrillS3Server.server(home())
                                 + ". Run this drill in a checkout, whose build fetches it.");
             }
         } catch (IllegalArgumentException e) {
@@ -145,7 +145,8 @@ final class DrillCommand implements Callable<Integer> {
         } catch (DrillFailed | IOException | RuntimeException e) {
             return notBegun(ExitCode.FAILED, words(e), out, err);
         }
-        DrillProgress screen = new DrillProgress(json ? err : out, !json && isTerminal());
+        DrillProgressPrinter screen =
+                new DrillProgressPrinter(json ? err : out, !json && isTerminal());
         return run(source, size, topology, workspace, processes, screen, json ? err : out, out);
     }
 
@@ -222,7 +223,7 @@ final class DrillCommand implements Callable<Integer> {
             DrillTopology topology,
             DrillWorkspace workspace,
             ClusterProcesses processes,
-            DrillProgress screen,
+            DrillProgressPrinter screen,
             PrintWriter people,
             PrintWriter out)
             throws InterruptedException {
@@ -242,10 +243,10 @@ final class DrillCommand implements Callable<Integer> {
             Path cluster = workspace.resolve("cluster");
             CliDriver commands = new CliDriver(new InProcessCli(), screen::command, cluster);
             ProgramLauncher launch = new ProgramLauncher(processes, cluster);
-            DrillBucket bucket =
-                    new DrillBucket(
+            DrillS3Server bucket =
+                    new DrillS3Server(
                             inBucket(topology),
-                            DrillBucket.server(home()),
+                            DrillS3Server.server(home()),
                             workspace,
                             processes,
                             launch,
@@ -305,7 +306,7 @@ final class DrillCommand implements Callable<Integer> {
             DrillWorkspace.Size size,
             DrillTopology topology,
             DrillWorkspace workspace,
-            DrillProgress screen) {
+            DrillProgressPrinter screen) {
         screen.plain(
                 "Holdfast drill, profile "
                         + topology.profile()

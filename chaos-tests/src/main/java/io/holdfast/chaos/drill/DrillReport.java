@@ -158,7 +158,7 @@ final class DrillReport {
     }
 
     /** The whole report as one JSON object. */
-    String json(List<DrillProgress.Phase> phases) {
+    String json(List<DrillProgressPrinter.Phase> phases) {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("ok", ok());
         all.put("profile", profile);

@@ -125,7 +125,7 @@ record DrillTopology(
         }
         probe("127.10.11.44", 6543, taken);
         probe("127.50.4.4", 3456, taken);
-        probe(DrillPortal.HOST, DrillPortal.PORT, taken);
+        probe(DrillPortalSetup.HOST, DrillPortalSetup.PORT, taken);
         for (String address : List.of(CRITICAL_ADDRESS, CRITICAL_DR_ADDRESS, OTHER_ADDRESS)) {
             int colon = address.indexOf(':');
             probe(

@@ -60,12 +60,12 @@ final class SiteLossDrill {
     private final ClusterProcesses processes;
     private final ProgramLauncher launch;
     private final CliDriver holdfast;
-    private final DrillProgress screen;
+    private final DrillProgressPrinter screen;
     private final DrillReport report;
     private final Poller waits;
-    private final DrillJobs jobs;
-    private final DrillBucket bucket;
-    private final DrillPool pool;
+    private final DrillJobRunner jobs;
+    private final DrillS3Server bucket;
+    private final DrillPoolScenario pool;
     private final String passphrase = UUID.randomUUID().toString();
 
     // What is known from one step to the next.
@@ -90,9 +90,9 @@ final class SiteLossDrill {
             ClusterProcesses processes,
             ProgramLauncher launch,
             CliDriver holdfast,
-            DrillProgress screen,
+            DrillProgressPrinter screen,
             DrillReport report,
-            DrillBucket bucket)
+            DrillS3Server bucket)
             throws IOException {
         this.source = source;
         this.topology = topology;
@@ -104,8 +104,10 @@ final class SiteLossDrill {
         this.report = report;
         this.bucket = bucket;
         this.waits = new Poller(processes, holdfast);
-        this.jobs = new DrillJobs(workspace, holdfast, waits, screen, report);
-        this.pool = new DrillPool(topology, workspace, processes, launch, holdfast, screen, jobs);
+        this.jobs = new DrillJobRunner(workspace, holdfast, waits, screen, report);
+        this.pool =
+                new DrillPoolScenario(
+                        topology, workspace, processes, launch, holdfast, screen, jobs);
     }
 
     /** All steps up to the table. */
@@ -125,7 +127,7 @@ final class SiteLossDrill {
     /** For a cluster that is kept, after all steps. @return how to sign in */
     List<String> startPortal()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        return DrillPortal.start(workspace, holdfast, launch, waits, screen, passphrase);
+        return DrillPortalSetup.start(workspace, holdfast, launch, waits, screen, passphrase);
     }
 
     // ------------------------------------------------------------------ 1
@@ -252,7 +254,7 @@ final class SiteLossDrill {
         JobView full =
                 jobs.backup(
                         "full backup of " + DrillTopology.CRITICAL, DrillTopology.CRITICAL, true);
-        firstFull = DrillJobs.piece(full);
+        firstFull = DrillJobRunner.piece(full);
         jobs.backup("full backup of " + DrillTopology.OTHER, DrillTopology.OTHER, true);
 
         screen.phase("a day's work on the critical client");
@@ -264,14 +266,14 @@ final class SiteLossDrill {
                         "incremental backup of " + DrillTopology.CRITICAL,
                         DrillTopology.CRITICAL,
                         false);
-        newestProtected = DrillJobs.piece(incremental);
+        newestProtected = DrillJobRunner.piece(incremental);
         otherDigest = jobs.digest("checksum the other client's files", other());
         JobView unchanged =
                 jobs.backup(
                         "incremental backup of " + DrillTopology.OTHER + ", nothing changed",
                         DrillTopology.OTHER,
                         false);
-        otherProtected = DrillJobs.piece(unchanged);
+        otherProtected = DrillJobRunner.piece(unchanged);
         screen.end();
     }
 
@@ -334,7 +336,7 @@ final class SiteLossDrill {
                         "incremental backup of " + DrillTopology.CRITICAL + ", DR out of reach",
                         DrillTopology.CRITICAL,
                         false);
-        unprotected = DrillJobs.piece(alone);
+        unprotected = DrillJobRunner.piece(alone);
         if (alone.protection() != Protection.UNPROTECTED) {
             throw new DrillFailed(
                     "the backup without DR is shown " + alone.protection() + ", not UNPROTECTED");
@@ -466,7 +468,7 @@ final class SiteLossDrill {
                         "backup of " + DrillTopology.CRITICAL + " at DR",
                         DrillTopology.CRITICAL,
                         false);
-        drPiece = DrillJobs.piece(job);
+        drPiece = DrillJobRunner.piece(job);
         for (JobView.Pair pair : job.identifiers()) {
             showRewritten(pair.input());
             showRewritten(pair.output());

@@ -22,7 +22,7 @@ final class TimedFailover {
     private final DrillTopology topology;
     private final CliDriver holdfast;
     private final Poller waits;
-    private final DrillProgress screen;
+    private final DrillProgressPrinter screen;
     private final DrillReport report;
     private final long killedNanos;
     private long commandNanos;
@@ -31,7 +31,7 @@ final class TimedFailover {
             DrillTopology topology,
             CliDriver holdfast,
             Poller waits,
-            DrillProgress screen,
+            DrillProgressPrinter screen,
             DrillReport report,
             long killedNanos) {
         this.topology = topology;
@@ -66,9 +66,10 @@ final class TimedFailover {
             if (now.state() != JobView.State.OPEN && !now.state().succeeded()) {
                 throw new DrillFailed("the restore ended as " + now.state() + ": " + now.message());
             }
-            if (Poller.sinceNanos(commandNanos) > DrillJobs.JOB_SECONDS) {
+            if (Poller.sinceNanos(commandNanos) > DrillJobRunner.JOB_SECONDS) {
                 throw new DrillFailed(
-                        "no byte was restored within " + UnitFormat.seconds(DrillJobs.JOB_SECONDS));
+                        "no byte was restored within "
+                                + UnitFormat.seconds(DrillJobRunner.JOB_SECONDS));
             }
             Thread.sleep(10);
         }
@@ -159,7 +160,7 @@ final class TimedFailover {
     }
 
     /** Tells the screen and the report what a takeover may have lost. */
-    static void showLedger(LossLedgerView ledger, DrillProgress screen, DrillReport report) {
+    static void showLedger(LossLedgerView ledger, DrillProgressPrinter screen, DrillReport report) {
         report.ledger(ledger);
         screen.fact(
                 "loss ledger: "

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /** Adds WAN latency between existing network namespaces. Not thread-safe. */
 final class NetworkDelays implements AutoCloseable {
-    private final List<SlowLink> slow = new ArrayList<>();
+    private final List<PacketDelayer> slow = new ArrayList<>();
     private final Set<Long> filtered = new HashSet<>();
     private int queues;
 
@@ -25,7 +25,7 @@ final class NetworkDelays implements AutoCloseable {
         int queue = queues++;
         List<Long> pids = Stream.concat(left.stream(), right.stream()).map(End::pid).toList();
         try {
-            slow.add(new SlowLink(pids, queue, oneWay));
+            slow.add(new PacketDelayer(pids, queue, oneWay));
         } catch (IOException e) {
             throw new FaultUnavailable("packets cannot be queued here: " + e.getMessage());
         }
@@ -65,7 +65,7 @@ final class NetworkDelays implements AutoCloseable {
 
     @Override
     public void close() {
-        slow.forEach(SlowLink::close);
+        slow.forEach(PacketDelayer::close);
         slow.clear();
         filtered.clear();
     }

@@ -7,7 +7,7 @@ import static java.lang.constant.ConstantDescs.CD_void;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.node.site.SiteController;
+import io.holdfast.node.site.SiteStateMachineDriver;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassTransform;
@@ -82,7 +82,7 @@ public final class FaultAgent {
             case "site" ->
                     rewrite(
                             jvm,
-                            SiteController.class,
+                            SiteStateMachineDriver.class,
                             Map.of(
                                     "perform",
                                     onReturn(code -> call(code.aload(1), "performed", CD_Object))));

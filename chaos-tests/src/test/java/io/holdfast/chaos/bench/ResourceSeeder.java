@@ -2,7 +2,7 @@ package io.holdfast.chaos.bench;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.ReplicationResource;
@@ -38,9 +38,9 @@ final class ResourceSeeder {
         return ResourceView.of(
                 new GroupResource(
                                 "bench-" + id,
-                                ClusterInit.GROUP,
-                                ClusterInit.GROUP + "-" + i,
-                                ClusterInit.GROUP)
+                                ClusterFolderCreator.GROUP,
+                                ClusterFolderCreator.GROUP + "-" + i,
+                                ClusterFolderCreator.GROUP)
                         .toResource(id),
                 -1);
     }

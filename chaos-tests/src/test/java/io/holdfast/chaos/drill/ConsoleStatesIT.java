@@ -8,7 +8,7 @@ import com.microsoft.playwright.options.AriaRole;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
@@ -160,7 +160,7 @@ class ConsoleStatesIT extends ConsoleFixture {
                             false,
                             name,
                             api.resources("domain-key").getFirst().name(),
-                            ClusterInit.GROUP,
+                            ClusterFolderCreator.GROUP,
                             Optional.empty());
             UUID id = Uuid7.of(InstantSource.system().millis(), new Random(14));
             api.putResource(ResourceView.of(client.toResource(id), -1));

@@ -6,10 +6,10 @@ import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.fault.BitFlip;
-import io.holdfast.chaos.fault.DiskFull;
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.chaos.fault.FileCorruptor;
+import io.holdfast.chaos.fault.FillableDisk;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
@@ -41,7 +41,7 @@ class DamagedStorageIT {
     private static final long STORE_BYTES = 500L << 20;
 
     private SmallCluster cluster;
-    private @Nullable DiskFull storeDisk;
+    private @Nullable FillableDisk storeDisk;
     private String noDisk = "";
     private UUID goodPiece;
     private TreeDigest goodDigest;
@@ -57,7 +57,8 @@ class DamagedStorageIT {
 
     private void limitTheStore(ProgramLauncher launch) throws IOException {
         try {
-            storeDisk = DiskFull.mount(Files.createDirectories(launch.store("l1")), STORE_BYTES);
+            storeDisk =
+                    FillableDisk.mount(Files.createDirectories(launch.store("l1")), STORE_BYTES);
         } catch (FaultUnavailable e) {
             noDisk = String.valueOf(e.getMessage());
         }
@@ -86,9 +87,9 @@ class DamagedStorageIT {
     @Test
     @Order(1)
     void handlesAFullDiskAtTheStorage() throws Exception {
-        DiskFull disk =
+        FillableDisk disk =
                 FaultAssumptions.orSkip(() -> {
-                    DiskFull mounted = storeDisk;
+                    FillableDisk mounted = storeDisk;
                     if (mounted == null) {
                         throw new FaultUnavailable(noDisk);
                     }
@@ -110,7 +111,7 @@ class DamagedStorageIT {
         cluster.await(() -> protection(goodPiece), p -> p == Protection.DR_PROTECTED);
         Path pack = packs("l1").getFirst();
         for (long at = 1_000; at < Files.size(pack); at += 500_000) {
-            BitFlip.flip(pack, at, 4);
+            FileCorruptor.flip(pack, at, 4);
         }
         cluster.restoresTo(goodPiece, goodDigest, "from-a-damaged-pack");
         cluster.awaitStatus(s -> s.needs().stream().noneMatch(n -> n.kind().equals("damage")));
@@ -138,13 +139,13 @@ class DamagedStorageIT {
             pack = packs("l1").getLast();
             // In the last chunks of the file, well before the manifest at the very end.
             offset = Files.size(pack) - (2L << 20);
-            BitFlip.flip(pack, offset, 2);
+            FileCorruptor.flip(pack, offset, 2);
         } finally {
             cluster.processes.resume(List.of("d1"));
         }
         cluster.awaitStatus(s -> isNamed(pack, s));
         assertThat(protection(damaged)).isEqualTo(Protection.UNPROTECTED);
-        BitFlip.flip(pack, offset, 2);
+        FileCorruptor.flip(pack, offset, 2);
         cluster.processes.kill(List.of("l1"));
         cluster.launch.server("l1");
         cluster.await(() -> protection(damaged), p -> p == Protection.DR_PROTECTED);

@@ -116,7 +116,9 @@ class DrillReportTest {
         report.compared("at DR", same());
         JsonNode json =
                 new ObjectMapper()
-                        .readTree(report.json(List.of(new DrillProgress.Phase("create", 1.5))));
+                        .readTree(
+                                report.json(
+                                        List.of(new DrillProgressPrinter.Phase("create", 1.5))));
         assertThat(json.get("ok").booleanValue()).isTrue();
         assertThat(json.get("profile").textValue()).isEqualTo("p2-small");
         assertThat(json.get("files").longValue()).isEqualTo(1234);

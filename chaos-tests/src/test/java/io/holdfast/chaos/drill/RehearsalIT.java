@@ -11,7 +11,7 @@ import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.fault.BitFlip;
+import io.holdfast.chaos.fault.FileCorruptor;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
@@ -21,7 +21,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.cli.ExitCode;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
-import io.holdfast.replication.site.SiteClient;
+import io.holdfast.replication.site.SiteRpcClient;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
@@ -420,8 +420,8 @@ class RehearsalIT {
             refusedByAgentsAndStorages(sandbox, drill);
             refusedByAgentsAndStorages(node, drill);
             for (String host : List.of(cluster.local(44), cluster.dr(4))) {
-                SiteClient site =
-                        new SiteClient(
+                SiteRpcClient site =
+                        new SiteRpcClient(
                                 sandbox.channel(Endpoint.of(host, 9872), Set.of(PeerIdentity.NODE)),
                                 Duration.ofSeconds(10));
                 assertThat(refusal(catchThrowable(() -> site.describe(Optional.of(FAR_AHEAD)))))
@@ -553,8 +553,8 @@ class RehearsalIT {
                 Files.readString(local, StandardCharsets.ISO_8859_1)
                         .indexOf(bytes.substring(atDr, atDr + 16));
         assertThat(atLocal).as("the same bytes at local").isNotNegative();
-        BitFlip.flip(local, atLocal, 2);
-        BitFlip.flip(dr, atDr, 2);
+        FileCorruptor.flip(local, atLocal, 2);
+        FileCorruptor.flip(dr, atDr, 2);
     }
 
     private List<Path> packs(String node) throws IOException {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.fault.DiskFull;
 import io.holdfast.chaos.fault.FaultAssumptions;
+import io.holdfast.chaos.fault.FillableDisk;
 import io.holdfast.chaos.workload.TreeMutator;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +74,7 @@ class RunbooksIT {
     @Order(1)
     void fullDiskRunbookWorks() throws Exception {
         Path dump = cluster.source.resolve("core.dump");
-        try (DiskFull disk = smallDisk(300L << 20, 40L << 20)) {
+        try (FillableDisk disk = smallDisk(300L << 20, 40L << 20)) {
             TreeMutator.writeRandom(dump, 150L << 20, 1);
             assertThat(cluster.says(1, "backup", CLIENT)).contains("FAILED");
             assertThat(machines.type("l1", "cat /dev/zero > " + disk.folder() + "/log").out())
@@ -228,7 +228,7 @@ class RunbooksIT {
         assertThat(added.exit()).as("%s", added).isZero();
         String line = added.out().lines().filter(l -> l.endsWith(" join")).findAny().orElseThrow();
         assertThat(machines.type("lap7", line.strip()).exit()).isZero();
-        try (DiskFull disk = smallDisk(400L << 20, 120L << 20)) {
+        try (FillableDisk disk = smallDisk(400L << 20, 120L << 20)) {
             TreeMutator.writeRandom(his.resolve("first"), 20L << 20, 2);
             cluster.await(() -> cluster.holdfast.say("backup", "lap7"), said -> said.exit() == 0);
             TreeMutator.writeRandom(his.resolve("second"), 150L << 20, 3);
@@ -243,9 +243,9 @@ class RunbooksIT {
     }
 
     /** Moves all of node l1 to a disk that has so much, and so much of it free. */
-    private DiskFull smallDisk(long bytes, long free) throws Exception {
+    private FillableDisk smallDisk(long bytes, long free) throws Exception {
         Path mount = cluster.folder.resolve("disk" + bytes);
-        DiskFull disk = FaultAssumptions.orSkip(() -> DiskFull.mount(mount, bytes));
+        FillableDisk disk = FaultAssumptions.orSkip(() -> FillableDisk.mount(mount, bytes));
         try {
             whileStopped(
                     "cp -a --sparse=never %1$s/. %2$s && rm -r %1$s && ln -s %2$s %1$s"
@@ -258,7 +258,7 @@ class RunbooksIT {
         }
     }
 
-    private void leave(DiskFull disk) throws Exception {
+    private void leave(FillableDisk disk) throws Exception {
         whileStopped(
                 "rm -f %1$s %2$s/{log,ballast} && cp -a %2$s %1$s"
                         .formatted(home.resolve("nodes/l1/data"), disk.folder()));

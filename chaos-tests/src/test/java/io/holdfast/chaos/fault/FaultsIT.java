@@ -20,8 +20,10 @@ class FaultsIT {
 
     @ParameterizedTest
     @EnumSource
-    void powerLossKeepsWhatWasSyncedAndLosesTheRest(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
+    void powerLossKeepsWhatWasSyncedAndLosesTheRest(PowerLossDisk.FileSystem type)
+            throws Exception {
+        try (PowerLossDisk disk =
+                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
             Path synced = disk.folder().resolve("synced");
             Path forgotten = disk.folder().resolve("forgotten");
             try (FileChannel file = open(synced);
@@ -47,7 +49,8 @@ class FaultsIT {
     @Test
     void aFullDiskRefusesAndRecovers() throws Exception {
         Path mount = folder.resolve("small");
-        try (DiskFull disk = FaultAssumptions.orSkip(() -> DiskFull.mount(mount, 1 << 20))) {
+        try (FillableDisk disk =
+                FaultAssumptions.orSkip(() -> FillableDisk.mount(mount, 1 << 20))) {
             disk.fill(0);
             assertThatThrownBy(() -> Files.write(mount.resolve("more"), new byte[100_000]))
                     .hasMessageContaining("No space left");
@@ -60,11 +63,11 @@ class FaultsIT {
     void aFlippedBitIsOneBit() throws Exception {
         Path file = folder.resolve("pack");
         Files.write(file, new byte[] {0, 0, 0, 0});
-        BitFlip.flip(file, -1, 3);
+        FileCorruptor.flip(file, -1, 3);
         assertThat(Files.readAllBytes(file)).containsExactly(0, 0, 0, 8);
-        BitFlip.flip(file, 3, 3);
+        FileCorruptor.flip(file, 3, 3);
         assertThat(Files.readAllBytes(file)).containsExactly(0, 0, 0, 0);
-        BitFlip.tear(file, 3);
+        FileCorruptor.tear(file, 3);
         assertThat(file).hasSize(1);
     }
 

@@ -1,6 +1,6 @@
 package io.holdfast.chaos.power;
 
-import io.holdfast.chaos.fault.PowerLoss;
+import io.holdfast.chaos.fault.PowerLossDisk;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +35,8 @@ final class AckingProcess {
      *
      * @return everything that was acknowledged before the cut, in order
      */
-    static List<String> untilPowerLoss(PowerLoss disk, Class<?> main, int cutAfter, String... args)
+    static List<String> untilPowerLoss(
+            PowerLossDisk disk, Class<?> main, int cutAfter, String... args)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -7,7 +7,7 @@ import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.OutboxEntry;
 import io.holdfast.chaos.fault.FaultAssumptions;
-import io.holdfast.chaos.fault.PowerLoss;
+import io.holdfast.chaos.fault.PowerLossDisk;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
@@ -60,8 +60,9 @@ class CatalogPowerLossIT {
 
     @ParameterizedTest
     @EnumSource
-    void everyAcknowledgedRowIsThere(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
+    void everyAcknowledgedRowIsThere(PowerLossDisk.FileSystem type) throws Exception {
+        try (PowerLossDisk disk =
+                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
             List<String> recorded = AckingProcess.untilPowerLoss(disk, Writer.class, 60);
             try (CatalogDatabase database =
                     CatalogDatabase.open(CatalogDatabaseConfig.embedded(disk.folder()))) {

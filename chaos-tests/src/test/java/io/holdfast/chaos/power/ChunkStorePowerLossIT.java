@@ -3,7 +3,7 @@ package io.holdfast.chaos.power;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.fault.FaultAssumptions;
-import io.holdfast.chaos.fault.PowerLoss;
+import io.holdfast.chaos.fault.PowerLossDisk;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
@@ -143,8 +143,9 @@ class ChunkStorePowerLossIT {
 
     @ParameterizedTest
     @EnumSource
-    void everyAcknowledgedChunkAndPieceIsThere(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 400))) {
+    void everyAcknowledgedChunkAndPieceIsThere(PowerLossDisk.FileSystem type) throws Exception {
+        try (PowerLossDisk disk =
+                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 400))) {
             List<String> stored = AckingProcess.untilPowerLoss(disk, Writer.class, 130);
             try (FolderChunkStore store =
                             FolderChunkStore.open(disk.folder().resolve("store"), SMALL_PACKS);

@@ -3,7 +3,7 @@ package io.holdfast.chaos.power;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.fault.FaultAssumptions;
-import io.holdfast.chaos.fault.PowerLoss;
+import io.holdfast.chaos.fault.PowerLossDisk;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -32,8 +32,9 @@ class EpochGuardPowerLossIT {
 
     @ParameterizedTest
     @EnumSource
-    void thePromiseIsKept(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
+    void thePromiseIsKept(PowerLossDisk.FileSystem type) throws Exception {
+        try (PowerLossDisk disk =
+                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
             List<String> promised = AckingProcess.untilPowerLoss(disk, Writer.class, 50);
             EpochGuard found = EpochGuard.open(disk.folder().resolve("node").resolve("epoch"));
             assertThat(found.max()).isGreaterThanOrEqualTo(Epoch.parse(promised.getLast()));

@@ -3,11 +3,11 @@ package io.holdfast.chaos.power;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.fault.FaultAssumptions;
-import io.holdfast.chaos.fault.PowerLoss;
+import io.holdfast.chaos.fault.PowerLossDisk;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
@@ -42,7 +42,7 @@ class RaftPowerLossIT {
     private static RaftHost start(Path data, Path tls, int port) throws Exception {
         return RaftHost.start(
                 "l1",
-                StorageIncarnation.readOrCreate(data, UUID::randomUUID),
+                RaftStorageIncarnation.readOrCreate(data, UUID::randomUUID),
                 data,
                 Endpoint.of("127.0.0.1", port),
                 TlsMaterial.load(tls),
@@ -108,14 +108,15 @@ class RaftPowerLossIT {
 
     @ParameterizedTest
     @EnumSource
-    void everyAcknowledgedEntryIsThere(PowerLoss.FileSystem type) throws Exception {
+    void everyAcknowledgedEntryIsThere(PowerLossDisk.FileSystem type) throws Exception {
         Path tls = folder.resolve("tls");
         CertificateAuthority.createRoot(CLUSTER, DAY, InstantSource.system(), new SecureRandom())
                 .createIssuing("local", DAY)
                 .enrol("node", "l1", DAY, List.of("127.0.0.1"))
                 .save(tls);
         int port = freePort();
-        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 400))) {
+        try (PowerLossDisk disk =
+                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 400))) {
             List<String> written =
                     AckingProcess.untilPowerLoss(
                             disk, Writer.class, 60, tls.toString(), Integer.toString(port));

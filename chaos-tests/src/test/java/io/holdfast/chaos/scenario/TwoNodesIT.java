@@ -12,7 +12,7 @@ import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
 import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.fault.BitFlip;
+import io.holdfast.chaos.fault.FileCorruptor;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.JobView;
@@ -617,7 +617,7 @@ class TwoNodesIT {
         fixture.backend.kill(List.of("d1"));
         Path promise = fixture.programs.data("d1").resolve("promise");
         byte[] before = Files.readAllBytes(promise);
-        BitFlip.tear(promise, before.length / 2);
+        FileCorruptor.tear(promise, before.length / 2);
         int endings = fixture.backend.endings("d1").size();
         fixture.backend.start(List.of("d1"));
         fixture.await(

@@ -16,7 +16,7 @@ import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.modeswitch.SiteStateMachine;
-import io.holdfast.modeswitch.SiteTransition;
+import io.holdfast.modeswitch.SiteStepResult;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Retention;
@@ -35,7 +35,7 @@ import java.util.random.RandomGenerator;
  * Two sites, each a server, a catalog and a store, which crash, part, are forced and come home, while backups
  * run, are shipped, protected, expire and are collected. One seed is one run. The deciders are the
  * product's: {@code SiteStateMachine} says who acts, {@code GcStateMachine}, {@code FrameGcStates}, {@code ReachableFrames} and {@code
- * CompletenessProof} run the stores, {@code OutboxApplyPlanner} the catalogs, {@code RetentionPlan} the expiry. What is
+ * PieceCompletenessVerifier} run the stores, {@code OutboxApplyPlanner} the catalogs, {@code RetentionPlan} the expiry. What is
  * written here is what a shell does between them, in the order of ARCHITECTURE.md and GC.md.
  *
  * <p>After every event ({@link #check}) and at every deletion ({@link #deletes}):
@@ -539,7 +539,7 @@ final class DataSimulation implements SimStore.Sweeping {
             return;
         }
         SiteRole before = site.state.role();
-        SiteTransition decision = SiteStateMachine.step(site.state, event);
+        SiteStepResult decision = SiteStateMachine.step(site.state, event);
         site.state = decision.state();
         for (SiteEffect effect : decision.effects()) {
             perform(site, effect);

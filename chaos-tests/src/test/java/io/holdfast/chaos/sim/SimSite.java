@@ -4,9 +4,9 @@ import io.holdfast.catalog.CatalogChange;
 import io.holdfast.catalog.OutboxApplyPlanner;
 import io.holdfast.catalog.OutboxEntry;
 import io.holdfast.modeswitch.ReplicationState;
-import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ final class SimSite {
             boolean sync) {}
 
     final Site site;
-    final SiteConfig config;
+    final SiteStateMachineConfig config;
     SiteState state;
     boolean up;
 
@@ -114,7 +114,8 @@ final class SimSite {
         this.site = site;
         this.store = store;
         String self = name(site);
-        this.config = SiteConfig.of(site, self, Set.of(self), Set.of(name(site.peer())));
+        this.config =
+                SiteStateMachineConfig.of(site, self, Set.of(self), Set.of(name(site.peer())));
         this.state = SiteState.booting(config);
         this.diskRole = site == Site.LOCAL ? SiteRole.ACTIVE : SiteRole.STANDBY;
     }

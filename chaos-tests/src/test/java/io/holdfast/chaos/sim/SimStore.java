@@ -1,14 +1,14 @@
 package io.holdfast.chaos.sim;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.PieceCompletenessVerifier;
 import io.holdfast.chunk.ReachableFrames;
 import io.holdfast.chunk.gc.FrameGcStates;
-import io.holdfast.chunk.gc.GcDecision;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcState;
+import io.holdfast.chunk.gc.GcStepResult;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import java.util.function.BiFunction;
 
 /**
  * One site's store: frames in a log, durable up to a point, under the product's own {@code FrameGcStates}, {@code
- * GcStateMachine}, {@code ReachableFrames} and {@code CompletenessProof}. A crash takes what was not durable.
+ * GcStateMachine}, {@code ReachableFrames} and {@code PieceCompletenessVerifier}. A crash takes what was not durable.
  */
 final class SimStore {
     static final GcState.Config CONFIG =
@@ -40,14 +40,14 @@ final class SimStore {
 
     final Site site;
     private final Mutation mutation;
-    private final BiFunction<GcState, GcEvent, GcDecision> machine;
+    private final BiFunction<GcState, GcEvent, GcStepResult> machine;
     private final Sweeping sweeping;
     private final List<Integer> log = new ArrayList<>();
     private final int[] numbers = new int[64];
     private final int[] pieceRoot;
     private int durable;
     private long present;
-    private CompletenessProof proof = new CompletenessProof();
+    private PieceCompletenessVerifier proof = new PieceCompletenessVerifier();
     final FrameGcStates fossils = new FrameGcStates();
     private GcState gc;
     private GcState savedGc;
@@ -71,7 +71,7 @@ final class SimStore {
     SimStore(
             Site site,
             Mutation mutation,
-            BiFunction<GcState, GcEvent, GcDecision> machine,
+            BiFunction<GcState, GcEvent, GcStepResult> machine,
             int[] pieceRoot,
             Sweeping sweeping) {
         this.site = site;
@@ -203,7 +203,7 @@ final class SimStore {
             }
         }
         look();
-        proof = new CompletenessProof();
+        proof = new PieceCompletenessVerifier();
         told.clear();
         fossils.open(savedDeleted);
         if (mutation == Mutation.G3_FOSSILS_SURVIVE_CRASH) {
@@ -222,7 +222,7 @@ final class SimStore {
                 .forEach(run -> run.sessions().forEach(s -> step(new GcEvent.SessionEnded(s))));
     }
 
-    private final class View implements CompletenessProof.StoredFrames {
+    private final class View implements PieceCompletenessVerifier.StoredFrames {
         private final UUID session;
 
         View(UUID session) {
@@ -270,7 +270,7 @@ final class SimStore {
 
     /** Gives an order to the collector; the pieces in {@code roots} are those that stay. */
     List<GcEffect> order(GcEvent order, long roots) {
-        GcDecision decision = machine.apply(gc, order);
+        GcStepResult decision = machine.apply(gc, order);
         gc = decision.state();
         switch (order) {
             case GcEvent.MarkOrdered(GcEvent.Order o) -> accepted(o, decision);
@@ -316,7 +316,7 @@ final class SimStore {
         return true;
     }
 
-    private void accepted(GcEvent.Order order, GcDecision decision) {
+    private void accepted(GcEvent.Order order, GcStepResult decision) {
         if (!(decision.effects().getLast() instanceof GcEffect.Refuse)) {
             obeys(order.epoch());
         }

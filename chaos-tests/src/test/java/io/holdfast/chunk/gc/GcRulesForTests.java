@@ -23,7 +23,7 @@ public final class GcRulesForTests {
     private GcRulesForTests() {}
 
     /** The machine without these clauses. */
-    public static BiFunction<GcState, GcEvent, GcDecision> without(Set<String> clauses) {
+    public static BiFunction<GcState, GcEvent, GcStepResult> without(Set<String> clauses) {
         if (!CLAUSES.containsAll(clauses)) {
             throw new IllegalArgumentException(clauses + " are not all of " + CLAUSES);
         }

@@ -1,14 +1,14 @@
 package io.holdfast.node.cli;
 
 import com.google.common.base.Suppliers;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.AccountSecrets;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.TextFiles;
@@ -211,7 +211,7 @@ final class AccountSupport {
                         old.name(),
                         leaf.getPublicKey(),
                         begin(old.name(), Optional.of(old)),
-                        now.plus(ClusterInit.MEMBER_VALIDITY),
+                        now.plus(ClusterFolderCreator.MEMBER_VALIDITY),
                         List.of()));
     }
 
@@ -308,7 +308,7 @@ final class AccountSupport {
 
     /** The first line of a file with a secret. */
     static String secret(Path file) throws IOException {
-        FileAccessCheck.requireReadable(file);
+        UnreadableFileExplainer.requireReadable(file);
         if (!Files.exists(file)) {
             throw new CliException(
                     ExitCode.USAGE,

@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.agent.AgentMain;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ final class AgentCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        FileAccessCheck.requireReadable(config);
+        UnreadableFileExplainer.requireReadable(config);
         if (!Files.isRegularFile(config)) {
             throw new CliException(
                     ExitCode.USAGE,

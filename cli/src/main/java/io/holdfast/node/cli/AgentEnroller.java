@@ -7,11 +7,11 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClientEnrolment;
-import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.AgentFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
-import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.EscrowedClientSecrets;
+import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
@@ -61,7 +61,7 @@ final class AgentEnroller {
         }
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
-            return DomainEnrolmentKey.of(key.domain(), DomainSecret.open(key, passphrase));
+            return DomainEnrolmentKey.of(key.domain(), UnlockedDomainKeys.open(key, passphrase));
         } catch (WrongPassphrase e) {
             throw new CliException(
                     ExitCode.FAILED,
@@ -101,13 +101,13 @@ final class AgentEnroller {
                     cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
                 DomainKeyResource other = DomainKeyResource.of(view.toResource());
                 if (DedupDomainMoveFields.hasLeft(client, other.domain())) {
-                    former.add(DomainSecret.open(other, passphrase).recoveryKey());
+                    former.add(UnlockedDomainKeys.open(other, passphrase).recoveryKey());
                 }
             }
-            return ClientSecrets.open(
+            return EscrowedClientSecrets.open(
                     client,
                     key.domain(),
-                    DomainSecret.open(key, passphrase),
+                    UnlockedDomainKeys.open(key, passphrase),
                     former,
                     rotate,
                     new SecureRandom());
@@ -139,8 +139,8 @@ final class AgentEnroller {
         Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
         Instant since =
                 RevokeSupport.known(cluster).begin(PeerIdentity.AGENT + "/" + client.id(), now);
-        ClientEnrolment.Agents agents =
-                new ClientEnrolment(
+        AgentFolderCreator.Agents agents =
+                new AgentFolderCreator(
                                 clusterDir == null ? cluster.context().clusterDir() : clusterDir,
                                 cluster.identity().root(),
                                 new SecureRandom())

@@ -4,9 +4,9 @@ import io.holdfast.chunk.KeySlot;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.AlertSecret;
+import io.holdfast.node.init.AlertSecretCipher;
 import io.holdfast.node.resourcefile.ApplyPlan;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.TextFiles;
@@ -30,7 +30,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The alert-specific commands. {@link ResourceCommands} supplies those common to all resources. */
+/** The alert-specific commands. {@link ResourceCommandFactory} supplies those common to all resources. */
 @Command(
         name = "alert",
         subcommands = {AlertCommand.Listing.class, AlertCommand.SendTest.class},
@@ -64,7 +64,7 @@ final class AlertCommand {
                         AlertResource.word(alert.severity()),
                         alert.owner().orElse("-"),
                         alert.group().orElse("-"),
-                        AlertSecret.isMissing(view.toResource())
+                        AlertSecretCipher.isMissing(view.toResource())
                                 ? "MISSING"
                                 : alert.needsSecret() ? "sealed" : "-");
             }
@@ -123,11 +123,11 @@ final class AlertCommand {
     /** What is left to do after an alert was written. */
     static List<String> toDo(ResourceView alert) {
         return List.of(
-                AlertSecret.isMissing(alert.toResource())
+                AlertSecretCipher.isMissing(alert.toResource())
                         ? "Alert "
                                 + alert.name()
                                 + " cannot be sent until it has its password or URL: "
-                                + AlertSecret.advice(alert.name())
+                                + AlertSecretCipher.advice(alert.name())
                         : "Try it: holdfast alert test " + alert.name());
     }
 
@@ -158,7 +158,7 @@ final class AlertCommand {
                                     "No client has the owner '"
                                             + owner
                                             + "' yet: until one has, this alert sends nothing."));
-            if (!isGiven() && !AlertSecret.isMissing(resource)) {
+            if (!isGiven() && !AlertSecretCipher.isMissing(resource)) {
                 return change;
             }
             if (!alert.needsSecret()) {
@@ -168,7 +168,7 @@ final class AlertCommand {
                         "A password requires --user.");
             }
             Resource sealed =
-                    AlertSecret.seal(
+                    AlertSecretCipher.seal(
                             resource,
                             read(alert),
                             keys(cluster, output, alert.name()),
@@ -177,11 +177,11 @@ final class AlertCommand {
             fields.add(
                     new ApplyPlan.Difference(
                             "secret",
-                            AlertSecret.isMissing(resource) ? "" : "the old one",
+                            AlertSecretCipher.isMissing(resource) ? "" : "the old one",
                             "sealed"));
             return new ApplyPlan.Change(
                     change.verb(),
-                    ResourceKind.ALERT,
+                    EditableResourceType.ALERT,
                     ResourceView.of(sealed, change.resource().version()),
                     fields);
         }
@@ -234,7 +234,7 @@ final class AlertCommand {
                             "Node "
                                     + view.holder()
                                     + " does not answer and did not get the secret. When it is back: "
-                                    + AlertSecret.advice(alert));
+                                    + AlertSecretCipher.advice(alert));
                     continue;
                 }
                 List<X509Certificate> chain = Pem.certificates(view.chain());

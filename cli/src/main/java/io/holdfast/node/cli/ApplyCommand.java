@@ -5,11 +5,11 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.ApplyPlan.Change;
 import io.holdfast.node.resourcefile.ApplyPlan.Verb;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
@@ -105,7 +105,7 @@ final class ApplyCommand extends ApiCommand {
                     "Nothing to change: the configuration matches " + name + ".\n" + others(plan));
             return ExitCode.DONE;
         }
-        ImpactPreview costs = ImpactPreview.of(cluster, plan.request());
+        ChangeImpactPrinter costs = ChangeImpactPrinter.of(cluster, plan.request());
         String shown = lines(plan) + others(plan);
         if (dryRun) {
             boolean refused = !costs.forecast().refused().isEmpty();
@@ -150,7 +150,9 @@ final class ApplyCommand extends ApiCommand {
             ClusterClient cluster, ApplyPlan plan, CommandOutput output, List<Path> folders)
             throws IOException {
         List<Change> clients =
-                plan.of(Verb.ADD).stream().filter(c -> c.kind() == ResourceKind.CLIENT).toList();
+                plan.of(Verb.ADD).stream()
+                        .filter(c -> c.kind() == EditableResourceType.CLIENT)
+                        .toList();
         List<ResourceView> put =
                 plan.changes().stream()
                         .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
@@ -190,7 +192,7 @@ final class ApplyCommand extends ApiCommand {
 
     private static List<java.util.UUID> gone(ApplyPlan plan, boolean clients) {
         return plan.of(Verb.REMOVE).stream()
-                .filter(c -> clients == (c.kind() == ResourceKind.CLIENT))
+                .filter(c -> clients == (c.kind() == EditableResourceType.CLIENT))
                 .map(c -> c.resource().id())
                 .toList();
     }
@@ -240,16 +242,16 @@ final class ApplyCommand extends ApiCommand {
 
     /** What somebody has to do with the agents of a client that was changed, a line each. */
     static List<String> toDo(Change change) {
-        if (change.kind() == ResourceKind.ALERT && change.verb() != Verb.REMOVE) {
+        if (change.kind() == EditableResourceType.ALERT && change.verb() != Verb.REMOVE) {
             return AlertCommand.toDo(change.resource());
         }
-        if (change.kind() == ResourceKind.CATALOG
+        if (change.kind() == EditableResourceType.CATALOG
                 && change.verb() == Verb.CHANGE
                 && change.fields().stream().anyMatch(f -> f.key().equals("address"))) {
             return List.of(
                     "A new database there is filled from DR's. Without DR it gets only the backups still in the cluster state; for the rest: holdfast catalog rebuild --help");
         }
-        if (change.kind() != ResourceKind.CLIENT || change.verb() != Verb.CHANGE) {
+        if (change.kind() != EditableResourceType.CLIENT || change.verb() != Verb.CHANGE) {
             return List.of();
         }
         String name = change.resource().name();
@@ -309,7 +311,7 @@ final class ApplyCommand extends ApiCommand {
     }
 
     private static String keyName(String value) {
-        return value.isEmpty() ? ClusterInit.DOMAIN_KEY : value;
+        return value.isEmpty() ? ClusterFolderCreator.DOMAIN_KEY : value;
     }
 
     private static String shown(String value) {

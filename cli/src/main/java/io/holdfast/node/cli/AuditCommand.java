@@ -244,14 +244,14 @@ final class AuditCommand {
 
         private int export(Path path, ClusterClient cluster, CommandOutput output)
                 throws IOException {
-            AuditExport found;
+            AuditChainCheckResult found;
             try (Reader in =
                             new BufferedReader(
                                     new InputStreamReader(
                                             Files.newInputStream(path), StandardCharsets.UTF_8));
                     CommandOutput.Progress progress = output.progress()) {
                 found =
-                        AuditExport.read(
+                        AuditChainCheckResult.read(
                                 in, number -> progress.show("Entry " + CliFormat.count(number)));
             }
             Optional<String> flaw =

@@ -35,10 +35,10 @@ final class BackupsCommand extends ApiCommand {
         Function<Requests.PieceFilter, List<PieceView>> ask =
                 filter ->
                         cluster.readNewest(
-                                false, api -> PiecePaginator.known(api, filter, silent::add));
+                                false, api -> PagedPieceFetcher.known(api, filter, silent::add));
         List<PieceView> pieces =
                 limit > Requests.PieceFilter.MOST
-                        ? PiecePaginator.of(client, ask).limit(limit).toList()
+                        ? PagedPieceFetcher.of(client, ask).limit(limit).toList()
                         : ask.apply(new Requests.PieceFilter(client, limit));
         if (silent.isEmpty() || !pieces.isEmpty() || output.isJson()) {
             show(pieces, output);

@@ -3,8 +3,8 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.Invitation;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceField;
-import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -42,9 +42,9 @@ final class BootstrapCommand {
                 .ifPresent(build ->
                         ResourceFieldOptions.add(
                                 build.getCommandSpec(),
-                                ResourceKind.CLIENT,
+                                EditableResourceType.CLIENT,
                                 true,
-                                ResourceKind.CLIENT.fields().stream()
+                                EditableResourceType.CLIENT.fields().stream()
                                         .map(ResourceField::key)
                                         .collect(Collectors.toSet())));
     }
@@ -91,7 +91,8 @@ final class BootstrapCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path archive = archive();
-            boolean isNew = !ResourceFieldOptions.given(spec, ResourceKind.CLIENT).isEmpty();
+            boolean isNew =
+                    !ResourceFieldOptions.given(spec, EditableResourceType.CLIENT).isEmpty();
             ClientCommand.Keyed client =
                     isNew
                             ? ClientCommand.Add.fresh(cluster, spec, name, false, passphraseFile)
@@ -108,7 +109,7 @@ final class BootstrapCommand {
                 List<Built> built = new ArrayList<>();
                 StringBuilder text =
                         new StringBuilder(isNew ? "Client " + name + " is added.\n" : "");
-                for (JoinCommandLine line : invited.result().join()) {
+                for (JoinShellSnippet line : invited.result().join()) {
                     Path file = files.get(built.size());
                     line.writeBootstrap(archive, file);
                     unfinished.remove(file);

@@ -4,8 +4,8 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.AccessKeySource;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
-import io.holdfast.chunk.folder.BucketAttachment;
 import io.holdfast.chunk.folder.BucketRecovery;
+import io.holdfast.chunk.folder.BucketSettingsFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
@@ -186,7 +186,7 @@ final class BucketCommands {
             BucketSettings settings = settings(before);
             AccessKeySource key = checkKey(settings, output);
             Bucket.Capabilities server =
-                    BucketAttachment.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
+                    BucketSettingsFile.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
             boolean changed = !before.equals(Optional.of(settings));
             output.result(
                     Map.of(
@@ -242,7 +242,7 @@ final class BucketCommands {
         /** This command is how damaged settings are written anew. */
         private static Optional<BucketSettings> before(Path store) throws IOException {
             try {
-                return BucketAttachment.settings(store);
+                return BucketSettingsFile.settings(store);
             } catch (StoreException.Corrupt e) {
                 return Optional.empty();
             }

@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
@@ -78,10 +78,10 @@ final class CertificatesCommand extends ApiCommand {
 
         @Option(
                 names = "--days",
-                converter = DurationOption.Days.class,
+                converter = DurationConverter.Days.class,
                 paramLabel = "N",
                 description = "Validity. Default: two years.")
-        private int days = (int) ClusterInit.MEMBER_VALIDITY.toDays();
+        private int days = (int) ClusterFolderCreator.MEMBER_VALIDITY.toDays();
 
         @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -142,7 +142,7 @@ final class CertificatesCommand extends ApiCommand {
             if (!InServerCommandRunner.isCurrent()) {
                 renewed.add(own.identity().subject());
                 record(cluster, own);
-                new MethodRepository(cluster).renew();
+                new MethodStatementClient(cluster).renew();
             }
             if (!cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).isEmpty()) {
                 renewed.addAll(new AccountSupport(cluster).renew(issuer, life));

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.TerminalText;
+import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.Sizes;
@@ -120,7 +120,7 @@ final class CliFormat {
             }
             String[] shown = new String[cells.length];
             for (int i = 0; i < shown.length; i++) {
-                shown[i] = TerminalText.harmless(cells[i]).replace("\n", "\\x0a");
+                shown[i] = TerminalEscaper.harmless(cells[i]).replace("\n", "\\x0a");
             }
             rows.add(new ArrayList<>(Arrays.asList(shown)));
         }

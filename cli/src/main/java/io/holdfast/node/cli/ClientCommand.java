@@ -7,9 +7,9 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.AgentPublicKey;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.resourcefile.ApplyPlan;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -66,7 +66,7 @@ final class ClientCommand {
             Map<String, String> given, String name, ClusterClient cluster) {
         given.putIfAbsent("address", name);
         given.putIfAbsent("owner", cluster.context().operator());
-        given.putIfAbsent("group", ClusterInit.GROUP);
+        given.putIfAbsent("group", ClusterFolderCreator.GROUP);
         return given;
     }
 
@@ -172,7 +172,7 @@ final class ClientCommand {
             }
             var wishes =
                     new ClientImport.Options(
-                            ResourceFieldOptions.given(spec, ResourceKind.CLIENT),
+                            ResourceFieldOptions.given(spec, EditableResourceType.CLIENT),
                             invite,
                             validity,
                             clusterDir,
@@ -183,20 +183,26 @@ final class ClientCommand {
         /** Those of a client, but for those that have a default. */
         static void addFields(CommandSpec command) {
             ResourceFieldOptions.add(
-                    command, ResourceKind.CLIENT, true, Set.of("address", "owner", "group"));
+                    command,
+                    EditableResourceType.CLIENT,
+                    true,
+                    Set.of("address", "owner", "group"));
         }
 
         private static ClientResource client(
                 ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
             Map<String, String> given =
-                    completed(ResourceFieldOptions.given(spec, ResourceKind.CLIENT), name, cluster);
+                    completed(
+                            ResourceFieldOptions.given(spec, EditableResourceType.CLIENT),
+                            name,
+                            cluster);
             if (isPrivate) {
                 DedupDomainAssigner.namePrivateKey(given, name);
             }
             return ClientResource.of(
                     ApplyPlan.change(
                                     new ResourceYamlFile.Entry(
-                                            ResourceKind.CLIENT, name, given, "", 1),
+                                            EditableResourceType.CLIENT, name, given, "", 1),
                                     Optional.empty(),
                                     JobCommandSupport::newId)
                             .orElseThrow()
@@ -269,7 +275,7 @@ final class ClientCommand {
             ClientResource client = ClientResource.of(added.toResource());
             if (invite
                     || Endpoint.parse(
-                                    ResourceFieldOptions.given(spec, ResourceKind.CLIENT)
+                                    ResourceFieldOptions.given(spec, EditableResourceType.CLIENT)
                                             .getOrDefault("address", name))
                             .port()
                             .isEmpty()) {
@@ -441,7 +447,7 @@ final class ClientCommand {
         int run(ClusterClient cluster, CommandOutput output) throws Exception {
             ResourceView read = named(cluster, Resource.Type.CLIENT, name);
             if (drAddress != null) {
-                read = read.with("drAddress", ResourceKind.withAgentPort(drAddress));
+                read = read.with("drAddress", EditableResourceType.withAgentPort(drAddress));
             }
             Resource client = read.toResource();
 

@@ -8,11 +8,11 @@ import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClientEnrolment;
+import io.holdfast.node.init.AgentFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.ClientCsvFile;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -72,7 +72,7 @@ final class ClientImport {
     private record Done(
             List<String> added,
             List<String> existing,
-            List<JoinCommandLine> join,
+            List<JoinShellSnippet> join,
             List<String> agents) {}
 
     private final ClusterClient cluster;
@@ -105,7 +105,8 @@ final class ClientImport {
             return ExitCode.DONE;
         }
         for (List<ResourceView> some : batches(clients, Requests.MOST_CHANGES / 10)) {
-            ImpactPreview costs = ImpactPreview.of(cluster, new Requests.Changes(some, List.of()));
+            ChangeImpactPrinter costs =
+                    ChangeImpactPrinter.of(cluster, new Requests.Changes(some, List.of()));
             if (!costs.forecast().refused().isEmpty()) {
                 throw new CliException(
                         ExitCode.REFUSED,
@@ -192,7 +193,7 @@ final class ClientImport {
                         ClientCommand.completed(given(row), row.name(), cluster);
                 entries.add(
                         new ResourceYamlFile.Entry(
-                                ResourceKind.CLIENT, row.name(), words, "", row.line()));
+                                EditableResourceType.CLIENT, row.name(), words, "", row.line()));
             }
         }
         return ApplyPlan.of(
@@ -272,7 +273,7 @@ final class ClientImport {
             InvitationIssuer inviting, List<ResourceView> clients, CommandOutput.Progress progress)
             throws IOException {
         List<ResourceView> writes = new ArrayList<>();
-        List<JoinCommandLine> lines = new ArrayList<>();
+        List<JoinShellSnippet> lines = new ArrayList<>();
         Map<UUID, ClientKeys> keys = keys(clients);
         for (ResourceView client : clients) {
             InvitationIssuer.Draft draft =
@@ -294,14 +295,14 @@ final class ClientImport {
 
     private Saved<?> enrol(List<ResourceView> clients, CommandOutput.Progress progress)
             throws IOException {
-        ClientEnrolment enrolment =
-                new ClientEnrolment(
+        AgentFolderCreator enrolment =
+                new AgentFolderCreator(
                         Objects.requireNonNullElse(
                                 wishes.clusterDir(), cluster.context().clusterDir()),
                         cluster.identity().root(),
                         random);
         Instant now = InstantSource.system().instant();
-        List<ClientEnrolment.Agents> all = new ArrayList<>();
+        List<AgentFolderCreator.Agents> all = new ArrayList<>();
         Map<UUID, ClientKeys> keys = keys(clients);
         List<ResourceView> writes = new ArrayList<>();
         Saved<?> saved;
@@ -314,7 +315,7 @@ final class ClientImport {
             saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
         } catch (ApiException | IOException e) {
             // Without certificates these folders serve nobody: 'client enrol' makes new ones.
-            for (ClientEnrolment.Agents agents : all) {
+            for (AgentFolderCreator.Agents agents : all) {
                 agents.undo();
             }
             throw e;
@@ -326,7 +327,7 @@ final class ClientImport {
                         wanted.stream()
                                 .gather(Gatherers.mapConcurrent(AT_ONCE, api::certifyAgent))
                                 .toList());
-        for (ClientEnrolment.Agents agents : all) {
+        for (AgentFolderCreator.Agents agents : all) {
             agents.certify((id, site) ->
                     Pem.certificates(
                             chains.get(

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
 import java.io.IOException;
@@ -116,8 +116,8 @@ public final class CommandFormSpec {
     }
 
     /** The kind of resource that it is about, if it is about one. */
-    public Optional<ResourceKind> kind() {
-        return Stream.of(ResourceKind.values())
+    public Optional<EditableResourceType> kind() {
+        return Stream.of(EditableResourceType.values())
                 .filter(k -> words().startsWith(k.type().word() + " "))
                 .findFirst();
     }

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.TerminalText;
+import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.ApiJson;
 import java.io.PrintWriter;
@@ -31,7 +31,7 @@ final class CommandOutput {
 
     /** The result: one JSON value, or the text. */
     void result(Object value, String text) {
-        String shown = json ? ApiJson.pretty(value) : TerminalText.harmless(text);
+        String shown = json ? ApiJson.pretty(value) : TerminalEscaper.harmless(text);
         out.print(shown.endsWith("\n") ? shown : shown + "\n");
         out.flush();
     }
@@ -50,7 +50,7 @@ final class CommandOutput {
 
     /** A line for people, on stderr; never part of the result. */
     void note(String line) {
-        err.println(TerminalText.harmless(line));
+        err.println(TerminalEscaper.harmless(line));
         err.flush();
     }
 
@@ -74,7 +74,7 @@ final class CommandOutput {
         void show(String line) {
             if (terminal) {
                 String cut = line.length() > WIDTH ? line.substring(0, WIDTH) : line;
-                err.print("\r" + TerminalText.harmless(cut) + "\u001b[K");
+                err.print("\r" + TerminalEscaper.harmless(cut) + "\u001b[K");
                 err.flush();
                 shown = true;
             }
@@ -83,7 +83,7 @@ final class CommandOutput {
         /** A line that stays, in place of the one that is shown. */
         void note(String line) {
             close();
-            err.println(TerminalText.harmless(line));
+            err.println(TerminalEscaper.harmless(line));
             err.flush();
         }
 

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class CommonOptions {
 
     /** The default folder for the context. */
     static Path usualFolder() {
-        return FileAccessCheck.home().resolve(".config/holdfast");
+        return UnreadableFileExplainer.home().resolve(".config/holdfast");
     }
 
     /** What to type first with a new context. */
@@ -59,12 +59,12 @@ final class CommonOptions {
     /** Reads the context. @throws Problem when there is none or it cannot be used */
     OperatorContext context() throws IOException {
         Path file = contextFile();
-        FileAccessCheck.requireReadable(file);
+        UnreadableFileExplainer.requireReadable(file);
         if (!hasContext()) {
             throw new CliException(
                     ExitCode.USAGE,
                     "There is no operator's context at " + file + ".",
-                    (context == null && !FileAccessCheck.isRoot()
+                    (context == null && !UnreadableFileExplainer.isRoot()
                                     ? "If root has one, as after init, try with sudo. "
                                     : "")
                             + "Use the one that init wrote: --context DIR/operator/context.json. For another machine,"

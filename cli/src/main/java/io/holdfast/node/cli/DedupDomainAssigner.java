@@ -1,14 +1,14 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.orders.DomainMoveOrders;
-import io.holdfast.common.TerminalText;
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
+import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.AgentPublicKey;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.resourcefile.ApplyPlan;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Permission;
@@ -84,7 +84,7 @@ final class DedupDomainAssigner {
                                                 .collect(Collectors.joining(", "))
                                         + (keys.size() > 12 ? ", ..." : ".")
                                         + " To create it: holdfast key add "
-                                        + TerminalText.quoted(name)));
+                                        + TerminalEscaper.quoted(name)));
     }
 
     /** Names a client's private key in the fields that a command was given. */
@@ -114,7 +114,8 @@ final class DedupDomainAssigner {
             try {
                 var _ =
                         KeyCommand.open(
-                                DomainKeyResource.of(key(ClusterInit.DOMAIN_KEY)), passphrase);
+                                DomainKeyResource.of(key(ClusterFolderCreator.DOMAIN_KEY)),
+                                passphrase);
                 var _ = KeyCommand.make(cluster, name, passphrase);
                 return;
             } finally {
@@ -151,7 +152,7 @@ final class DedupDomainAssigner {
     private static Optional<ApplyPlan.Difference> moveIn(ApplyPlan.Change change) {
         return change.fields().stream()
                 .filter(field ->
-                        change.kind() == ResourceKind.CLIENT
+                        change.kind() == EditableResourceType.CLIENT
                                 && change.verb() == ApplyPlan.Verb.CHANGE
                                 && field.key().equals(FIELD))
                 .findFirst();
@@ -166,7 +167,10 @@ final class DedupDomainAssigner {
         requireAdministrator("move a client to another dedup domain");
         Resource client = change.resource().toResource();
         String to = ClientResource.of(client).domainKey();
-        String from = move.get().before().isEmpty() ? ClusterInit.DOMAIN_KEY : move.get().before();
+        String from =
+                move.get().before().isEmpty()
+                        ? ClusterFolderCreator.DOMAIN_KEY
+                        : move.get().before();
         DomainEnrolmentKey share = shares.get(to);
         if (share == null) {
             share = AgentEnroller.share(cluster, key(to), passphraseFile);
@@ -217,7 +221,7 @@ final class DedupDomainAssigner {
                         : List.of(Site.LOCAL)) {
             if (AgentPublicKey.of(client, site)
                     .flatMap(key ->
-                            DomainMoveOrders.slotFor(
+                            DomainMoveOrderCrypto.slotFor(
                                     DedupDomainMoveFields.move(client).orElseThrow(), key.key()))
                     .isEmpty()) {
                 lines.add(

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.ClusterFolderLayout;
@@ -30,7 +30,7 @@ record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members)
 
     /** Opens the issuer beside a {@code node.yml}. The caller wipes the passphrase. */
     static EmergencyAccess open(Path file, char[] passphrase) throws IOException, ConfigException {
-        FileAccessCheck.requireReadable(file);
+        UnreadableFileExplainer.requireReadable(file);
         NodeConfig node = NodeConfig.load(file);
         Path home = node.file().resolveSibling("");
         if (!Files.isDirectory(ClusterFolderLayout.members(home))) {

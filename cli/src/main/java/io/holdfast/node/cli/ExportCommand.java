@@ -1,8 +1,8 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceFileSchema;
-import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -37,7 +37,8 @@ final class ExportCommand extends ApiCommand {
         }
         List<ResourceView> record =
                 cluster.read(api -> api.resources(null)).stream()
-                        .filter(r -> ResourceKind.of(ResourceView.typeOf(r.type())).isPresent())
+                        .filter(r ->
+                                EditableResourceType.of(ResourceView.typeOf(r.type())).isPresent())
                         .toList();
         output.result(
                 record,

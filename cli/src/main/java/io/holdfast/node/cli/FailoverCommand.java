@@ -133,7 +133,7 @@ final class FailoverCommand extends ApiCommand {
                 new Requests.Failover(
                         force, cluster.context().operator(), confirmation.reason(), operation);
         FailoverView view =
-                new FailoverProgress(operation, output)
+                new FailoverProgressPrinter(operation, output)
                         .tellDuring(
                                 node.api(),
                                 () -> node.api().failover(request),

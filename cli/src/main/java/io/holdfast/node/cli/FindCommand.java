@@ -53,7 +53,7 @@ final class FindCommand extends ApiCommand {
     @Option(
             names = "--patience",
             paramLabel = "SECONDS",
-            converter = DurationOption.Seconds.class,
+            converter = DurationConverter.Seconds.class,
             defaultValue = "30",
             description =
                     "How long to wait for agents that are still indexing. Default: ${DEFAULT-VALUE}.")

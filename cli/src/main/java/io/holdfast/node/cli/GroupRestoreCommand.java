@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.proto.v1.SettingsDocument;
 import io.holdfast.chunk.Reference;
 import io.holdfast.node.api.ApiException;
@@ -163,7 +163,8 @@ final class GroupRestoreCommand extends ApiCommand {
 
         List<Reference> roots = dryRun && !lines ? List.of() : reviewed(cluster, pieces, output);
         UUID id = JobCommandSupport.newId();
-        GroupRestoreOrders.Maker maker = new GroupRestoreOrders.Maker(id, new SecureRandom());
+        GroupRestoreOrderCrypto.Maker maker =
+                new GroupRestoreOrderCrypto.Maker(id, new SecureRandom());
         String order =
                 dryRun
                         ? null
@@ -256,7 +257,7 @@ final class GroupRestoreCommand extends ApiCommand {
                 .map(model ->
                         Optional.ofNullable(named.get(model.id()))
                                 .or(() ->
-                                        PiecePaginator.of(
+                                        PagedPieceFetcher.of(
                                                         model.id().toString(),
                                                         filter ->
                                                                 cluster.readNewest(
@@ -424,7 +425,7 @@ final class GroupRestoreCommand extends ApiCommand {
 
     /** For each device that has joined: its id, and a pad for its key at each site. */
     private static List<String> keys(
-            GroupRestoreOrders.Maker maker, List<Resource> devices, CommandOutput output) {
+            GroupRestoreOrderCrypto.Maker maker, List<Resource> devices, CommandOutput output) {
         List<String> keys = new ArrayList<>();
         try (CommandOutput.Progress progress = output.progress()) {
             for (Resource device : devices) {

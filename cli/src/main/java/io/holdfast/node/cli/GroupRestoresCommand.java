@@ -80,7 +80,7 @@ final class GroupRestoresCommand extends ApiCommand {
                         "--record-tags cannot be combined with --wait or --cancel.",
                         "Run them one after the other.");
             }
-            return DeviceTagRecorder.record(
+            return DeviceTypeTagRecorder.record(
                     cluster, cluster.read(api -> api.groupRestore(id)), confirmation, output);
         }
         if (cancel) {

@@ -28,7 +28,7 @@ final class HistoryCommand extends ApiCommand {
 
     @Option(
             names = "--days",
-            converter = DurationOption.Days.class,
+            converter = DurationConverter.Days.class,
             paramLabel = "N",
             defaultValue = "28",
             description = "Number of days (UTC), including today. Default: ${DEFAULT-VALUE}.")

@@ -3,8 +3,8 @@ package io.holdfast.node.cli;
 import com.fasterxml.jackson.core.JacksonException;
 import com.google.common.base.Throwables;
 import io.holdfast.common.ErrorText;
-import io.holdfast.common.FileAccessCheck;
-import io.holdfast.common.TerminalText;
+import io.holdfast.common.TerminalEscaper;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ErrorView;
@@ -64,10 +64,10 @@ public final class HoldfastCommand implements Runnable {
                     ClientCommand.class,
                     BootstrapCommand.class,
                     MethodCommand.class,
-                    ResourceCommands.Groups.class,
-                    ResourceCommands.Schedules.class,
-                    ResourceCommands.Devices.class,
-                    ResourceCommands.Catalogs.class,
+                    ResourceCommandFactory.Groups.class,
+                    ResourceCommandFactory.Schedules.class,
+                    ResourceCommandFactory.Devices.class,
+                    ResourceCommandFactory.Catalogs.class,
                     AlertCommand.class,
                     ExportCommand.class,
                     ApplyCommand.class,
@@ -97,7 +97,7 @@ public final class HoldfastCommand implements Runnable {
                     FailoverCommand.class,
                     SwitchoverCommand.class,
                     AutoFailoverCommand.class,
-                    ResourceCommands.Contacts.class,
+                    ResourceCommandFactory.Contacts.class,
                     AckPolicyCommand.class,
                     ReadmitCommand.class,
                     RecoveryCommands.Recover.class,
@@ -108,7 +108,7 @@ public final class HoldfastCommand implements Runnable {
                     StorageCommand.class,
                     VerifyCommand.class,
                     RetentionCommand.class,
-                    ResourceCommands.Policies.class,
+                    ResourceCommandFactory.Policies.class,
                     ExpireCommand.class,
                     HoldCommand.class,
                     UndeleteCommand.class,
@@ -254,13 +254,13 @@ public final class HoldfastCommand implements Runnable {
         } else {
             addAll(line, words.length == 0 ? "" : words[0]);
         }
-        ResourceCommands.addTo(line);
+        ResourceCommandFactory.addTo(line);
         BootstrapCommand.addFields(line);
         line.registerConverter(ShortId.class, ShortId::parse);
 
         line.setUsageHelpLongOptionsMaxWidth(30);
         line.setHelpFactory(Usage::new);
-        line.getHelpSectionMap().put("commandList", CommandGroups::render);
+        line.getHelpSectionMap().put("commandList", HelpCommandListRenderer::render);
         prepare(line);
         return line;
     }
@@ -433,7 +433,8 @@ public final class HoldfastCommand implements Runnable {
     private static int failed(Exception e, PrintWriter out, PrintWriter err, boolean json) {
         if (Verbose.isOn()) {
             err.print(
-                    TerminalText.harmless(Throwables.getStackTraceAsString(e).replace("\t", "  ")));
+                    TerminalEscaper.harmless(
+                            Throwables.getStackTraceAsString(e).replace("\t", "  ")));
         }
         return switch (e) {
             case ApiException api -> {
@@ -479,8 +480,9 @@ public final class HoldfastCommand implements Runnable {
                 yield ExitCode.FAILED;
             }
             case AccessDeniedException denied -> {
-                String why = FileAccessCheck.explain(denied);
-                boolean named = FileAccessCheck.denied(Path.of(denied.getFile())).isPresent();
+                String why = UnreadableFileExplainer.explain(denied);
+                boolean named =
+                        UnreadableFileExplainer.denied(Path.of(denied.getFile())).isPresent();
                 tell(named ? usageView(why) : failedView(why), out, err, json);
                 yield named ? ExitCode.USAGE : ExitCode.FAILED;
             }
@@ -514,9 +516,9 @@ public final class HoldfastCommand implements Runnable {
         if (json) {
             out.println(ApiJson.pretty(view));
         }
-        err.println(TerminalText.harmless(view.message()));
+        err.println(TerminalEscaper.harmless(view.message()));
         if (!view.next().isEmpty()) {
-            err.println(TerminalText.harmless(view.next()));
+            err.println(TerminalEscaper.harmless(view.next()));
         }
         if (Verbose.isOn() && (view.epoch() != null || view.mode() != null)) {
             err.println(

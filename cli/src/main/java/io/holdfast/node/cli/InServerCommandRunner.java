@@ -37,7 +37,7 @@ public final class InServerCommandRunner implements AutoCloseable {
     private static final Set<String> OWN_OPTIONS = Set.of("context", "json", "invite", "check");
     private static final ScopedValue<Answers> TERMINAL = ScopedValue.newInstance();
 
-    private final CommandInvocation invocation;
+    private final FilledCommandForm invocation;
     private final String typed;
     private final FileSystem scratch = OperatorFolder.inMemory(SCRATCH_BYTES);
     private final Path context;
@@ -51,7 +51,7 @@ public final class InServerCommandRunner implements AutoCloseable {
      * @param contextFile {@code context.json} of the person, in any file system
      * @param typed what the person has typed to confirm; empty for nothing
      */
-    public InServerCommandRunner(CommandInvocation invocation, Path contextFile, String typed)
+    public InServerCommandRunner(FilledCommandForm invocation, Path contextFile, String typed)
             throws IOException {
         this.invocation = invocation;
         this.typed = typed;

@@ -1,8 +1,8 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.init.AccountToken;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
-import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -186,7 +186,8 @@ final class InitCommand implements Callable<Integer> {
                             passphraseFile
                                     + " is not UTF-8 and was read as Windows-1252 (Western European). Keep this file until 'holdfast key check' has accepted the typed passphrase.");
         }
-        ClusterInit init = new ClusterInit(InstantSource.system(), new SecureRandom());
+        ClusterFolderCreator init =
+                new ClusterFolderCreator(InstantSource.system(), new SecureRandom());
         AccountToken first = init.inviteFirstUser();
         Mbr mbr;
         try {
@@ -203,7 +204,7 @@ final class InitCommand implements Callable<Integer> {
         result.put("lineage", mbr.lineage());
         result.put("context", context.toString());
         String link = first.link(mbr.nodes(Site.LOCAL).getFirst().rest());
-        result.put("user", ClusterInit.firstUser(operator));
+        result.put("user", ClusterFolderCreator.firstUser(operator));
         result.put("link", link);
         StringBuilder text = new StringBuilder();
         text.append("Cluster ").append(mbr.name()).append(' ').append(mbr.cluster());
@@ -229,8 +230,8 @@ final class InitCommand implements Callable<Integer> {
         text.append(
                 "\nOnce the nodes run, choose the password of user %s in a browser. This link works once, within %d hours; keep it secret:\n  %s\n"
                         .formatted(
-                                ClusterInit.firstUser(operator),
-                                ClusterInit.FIRST_LINK.toHours(),
+                                ClusterFolderCreator.firstUser(operator),
+                                ClusterFolderCreator.FIRST_LINK.toHours(),
                                 link));
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
         text.append("\nMove offline: ").append(ClusterFolderLayout.rootAuthority(folder));

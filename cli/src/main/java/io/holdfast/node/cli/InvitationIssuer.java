@@ -5,13 +5,13 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClientSecrets;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.Invitation;
-import io.holdfast.node.init.MemberJoin;
+import io.holdfast.node.init.InvitedMemberFolderCreator;
 import io.holdfast.node.init.OperatorContext;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
@@ -109,22 +109,22 @@ final class InvitationIssuer {
                 before(invitation.name()).map(ResourceView::version).orElse(0L));
     }
 
-    private static JoinCommandLine line(Invitation invitation, JoinToken token, String where) {
+    private static JoinShellSnippet line(Invitation invitation, JoinToken token, String where) {
         String script = invitation.field(Invitation.SCRIPT);
-        return new JoinCommandLine(
+        return new JoinShellSnippet(
                 invitation.name(),
                 where,
                 script.isEmpty()
-                        ? JoinCommandLine.installed(token)
-                        : JoinCommandLine.fetching(token, script),
+                        ? JoinShellSnippet.installed(token)
+                        : JoinShellSnippet.fetching(token, script),
                 token.print(),
                 invitation.until().toString());
     }
 
     /** A client as it is recorded now, and the lines for its agents. */
-    record Agents(ResourceView client, List<JoinCommandLine> join) {
+    record Agents(ResourceView client, List<JoinShellSnippet> join) {
         String text() {
-            return join.stream().map(JoinCommandLine::text).collect(Collectors.joining())
+            return join.stream().map(JoinShellSnippet::text).collect(Collectors.joining())
                     + (Invitation.agentArchive().isPresent()
                             ? ""
                             : "This installation has no agent archive to serve: install the agent there first. From a checkout, end the command with: holdfast join\n");
@@ -145,7 +145,7 @@ final class InvitationIssuer {
     }
 
     /** A client and the invitations of its agents, to be written in this order; and the lines that work then. */
-    record Draft(List<ResourceView> writes, List<JoinCommandLine> lines) {}
+    record Draft(List<ResourceView> writes, List<JoinShellSnippet> lines) {}
 
     /** What {@link #agents} writes. */
     Draft draft(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
@@ -154,9 +154,9 @@ final class InvitationIssuer {
                 new ArrayList<>(
                         List.of(
                                 ResourceView.of(
-                                        ClientSecrets.recorded(read.toResource(), keys),
+                                        EscrowedClientSecrets.recorded(read.toResource(), keys),
                                         read.version())));
-        List<JoinCommandLine> lines = new ArrayList<>();
+        List<JoinShellSnippet> lines = new ArrayList<>();
         Optional<Path> archive = Invitation.agentArchive();
         for (Site site : sites) {
             Optional<Endpoint> address =
@@ -179,7 +179,7 @@ final class InvitationIssuer {
                 invitation =
                         invitation.with(
                                 Invitation.SCRIPT,
-                                JoinCommandLine.script(
+                                JoinShellSnippet.script(
                                         token, archive.get(), digest(archive.get())));
             }
             writes.add(view(invitation, token));
@@ -253,7 +253,7 @@ final class InvitationIssuer {
      * @param issuer the same as {@code members}, sealed
      * @param first whether it has never run
      */
-    Saved<JoinCommandLine> node(
+    Saved<JoinShellSnippet> node(
             String id,
             Site site,
             String host,
@@ -269,13 +269,13 @@ final class InvitationIssuer {
                         .filter(s -> hosts.contains(s.getKey().host()))
                         .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
                         .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
-                        .orElse(Endpoint.of(host, ResourceKind.AGENT_PORT));
+                        .orElse(Endpoint.of(host, EditableResourceType.AGENT_PORT));
         Invitation invitation =
                 invitation(
                         subject,
                         subject,
                         token,
-                        MemberJoin.forNode(
+                        InvitedMemberFolderCreator.forNode(
                                 id,
                                 deputy(members, IssuerIdentity.Scope.NODE, id),
                                 issuer.at(site),
@@ -288,7 +288,7 @@ final class InvitationIssuer {
     }
 
     /** Records and invites an operator with this id. */
-    Saved<JoinCommandLine> operator(
+    Saved<JoinShellSnippet> operator(
             String name, UUID id, CertificateAuthority members, EscrowedFiles issuer)
             throws IOException {
         OperatorContext context = cluster.context();
@@ -300,7 +300,7 @@ final class InvitationIssuer {
                         subject,
                         subject,
                         token,
-                        MemberJoin.forOperator(
+                        InvitedMemberFolderCreator.forOperator(
                                 name, deputy, issuer.withShares(context.identity()), context));
         var _ = OperatorCommand.record(cluster, id, name, deputy.chain().getFirst());
         return member(invitation.vouchedBy(members), token, "the machine of " + name);
@@ -312,10 +312,10 @@ final class InvitationIssuer {
                 scope,
                 id,
                 revocations.begin(scope.word() + "/" + id, now.minus(CertificateAuthority.EARLY)),
-                ClusterInit.MEMBER_VALIDITY);
+                ClusterFolderCreator.MEMBER_VALIDITY);
     }
 
-    private Saved<JoinCommandLine> member(Invitation invitation, JoinToken token, String where) {
+    private Saved<JoinShellSnippet> member(Invitation invitation, JoinToken token, String where) {
         return cluster.write(api -> api.putResource(view(invitation, token)))
                 .with(line(invitation, token, where));
     }

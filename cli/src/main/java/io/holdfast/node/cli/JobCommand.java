@@ -172,7 +172,7 @@ final class JobCommand {
                 CommandOutput output)
                 throws IOException {
             PieceView piece =
-                    BackupSelector.find(cluster, input.param("piece").orElseThrow(), null).piece();
+                    BackupSelection.find(cluster, input.param("piece").orElseThrow(), null).piece();
             requireKeptAt(piece, input);
             String client = clientAt(cluster, target.endpoint()).id().toString();
             Identifier place = Source.where(target);

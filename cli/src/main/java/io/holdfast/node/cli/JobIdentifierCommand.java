@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.modeswitch.AddressResolution;
 import io.holdfast.modeswitch.AddressResolver;
@@ -175,7 +175,7 @@ final class JobIdentifierCommand {
         }
 
         private static AddressMap offline(Path file) throws IOException {
-            FileAccessCheck.requireReadable(file);
+            UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
                 throw new CliException(
                         ExitCode.USAGE,

@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.agent.join.AgentJoinCommand;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.init.MemberJoin;
+import io.holdfast.node.init.InvitedMemberFolderCreator;
 import io.holdfast.transport.join.JoinClient;
 import io.holdfast.transport.join.JoinException;
 import io.holdfast.transport.join.JoinToken;
@@ -89,8 +89,9 @@ final class JoinCommand implements Callable<Integer> {
             boolean isNode = token.role().equals(PeerIdentity.NODE);
             Path folder = dirOr(isNode ? SERVERS : CommonOptions.usualFolder());
             JoinClient client = new JoinClient(token, folder, output::note);
-            MemberJoin join =
-                    new MemberJoin(client.claim(), InstantSource.system(), new SecureRandom());
+            InvitedMemberFolderCreator join =
+                    new InvitedMemberFolderCreator(
+                            client.claim(), InstantSource.system(), new SecureRandom());
             Path file = isNode ? join.node(folder) : join.operator(folder);
             String next =
                     isNode ? next(folder, NodeConfig.load(file)) : CommonOptions.howToUse(file);

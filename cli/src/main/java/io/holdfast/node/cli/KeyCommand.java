@@ -3,9 +3,9 @@ package io.holdfast.node.cli;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
-import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
@@ -92,9 +92,9 @@ final class KeyCommand {
         return table.toString();
     }
 
-    static DomainSecret open(DomainKeyResource key, char[] passphrase) throws IOException {
+    static UnlockedDomainKeys open(DomainKeyResource key, char[] passphrase) throws IOException {
         try {
-            return DomainSecret.open(key, passphrase);
+            return UnlockedDomainKeys.open(key, passphrase);
         } catch (WrongPassphrase e) {
             throw new CliException(
                     ExitCode.FAILED,
@@ -107,7 +107,7 @@ final class KeyCommand {
     static Saved<ResourceView> make(ClusterClient cluster, String name, char[] passphrase)
             throws IOException {
         DomainKeyResource key =
-                DomainSecret.create(
+                UnlockedDomainKeys.create(
                         name, JobCommandSupport.newId(), passphrase, new SecureRandom());
         ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
         // First the share: one without its key harms nobody.
@@ -240,7 +240,7 @@ final class KeyCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             UUID id = named(cluster, name).id();
-            if (name.equals(ClusterInit.DOMAIN_KEY)) {
+            if (name.equals(ClusterFolderCreator.DOMAIN_KEY)) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Key " + name + " cannot be removed: it is the default for clients.",

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "         holdfast ls 0192... -r --via other --passphrase-file passphrase.txt"
         })
 final class LsCommand extends ApiCommand {
-    @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelector.HELP)
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelection.HELP)
     private String what = "";
 
     @Option(
@@ -59,7 +59,7 @@ final class LsCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws Exception {
-        BackupSelector choice = BackupSelector.find(cluster, what, at);
+        BackupSelection choice = BackupSelection.find(cluster, what, at);
         UUID piece = choice.piece().piece();
         String path =
                 choice.path().isEmpty() || below.isEmpty()

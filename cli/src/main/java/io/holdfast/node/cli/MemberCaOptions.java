@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
@@ -41,7 +41,7 @@ final class MemberCaOptions {
     /** Asks for the passphrase and opens the issuer. */
     CertificateAuthority open(Path ofContext) throws IOException {
         Path folder = ClusterFolderLayout.members(clusterDir(ofContext));
-        FileAccessCheck.requireReadable(folder);
+        UnreadableFileExplainer.requireReadable(folder);
         if (!Files.isDirectory(folder)) {
             throw new CliException(
                     ExitCode.FAILED,

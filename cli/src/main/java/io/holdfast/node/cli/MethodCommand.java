@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.VendorKeys;
-import io.holdfast.agent.packages.VendorTrust;
+import io.holdfast.agent.packages.VendorTrustStatement;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.MethodApi.Check;
@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
 final class MethodCommand {
     /** What the nodes say of their packages and of the agents. */
     private record Reports(List<MethodApi.Repository> answers, List<String> silent) {
-        static Reports of(MethodRepository repository, @Nullable String method) {
+        static Reports of(MethodStatementClient repository, @Nullable String method) {
             Reports reports = new Reports(new ArrayList<>(), new ArrayList<>());
             for (ClusterClient.NodeHealth node : repository.nodes()) {
                 try {
@@ -118,7 +118,9 @@ final class MethodCommand {
         }
 
         private static Shown of(
-                MethodRepository.Entry entry, MethodRepository repository, Reports reports) {
+                MethodStatementClient.Entry entry,
+                MethodStatementClient repository,
+                Reports reports) {
             MethodRollout rollout = (MethodRollout) entry.statement();
             Set<String> problems = new LinkedHashSet<>();
             if (entry.signer().isEmpty()) {
@@ -150,7 +152,7 @@ final class MethodCommand {
 
     /** A vendor, as commands print it with {@code --json}. */
     record Vendor(String vendor, List<String> fingerprints, @Nullable String problem) {
-        static Vendor of(VendorTrust trust, @Nullable String problem) {
+        static Vendor of(VendorTrustStatement trust, @Nullable String problem) {
             return new Vendor(
                     trust.name(),
                     trust.keys().stream().map(VendorKeys::fingerprint).toList(),
@@ -172,7 +174,7 @@ final class MethodCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            MethodRepository repository = new MethodRepository(cluster);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
             Reports reports = Reports.of(repository, null);
             All all =
                     new All(
@@ -187,7 +189,7 @@ final class MethodCommand {
                             repository.entries(Resource.Type.VENDOR).stream()
                                     .map(e ->
                                             Vendor.of(
-                                                    (VendorTrust) e.statement(),
+                                                    (VendorTrustStatement) e.statement(),
                                                     e.signer().isPresent() ? null : e.problem()))
                                     .filter(vendor -> !vendor.fingerprints().isEmpty())
                                     .toList(),
@@ -244,8 +246,8 @@ final class MethodCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            MethodRepository repository = new MethodRepository(cluster);
-            MethodRepository.Entry entry = repository.method(name);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
+            MethodStatementClient.Entry entry = repository.method(name);
             Reports reports = Reports.of(repository, name);
             Shown shown = Shown.of(entry, repository, reports);
             List<Kept> kept =

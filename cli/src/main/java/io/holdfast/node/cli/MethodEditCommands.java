@@ -2,7 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
-import io.holdfast.agent.packages.PackageFolder;
+import io.holdfast.agent.packages.PackageFileStore;
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.MethodApi;
@@ -36,7 +36,10 @@ final class MethodEditCommands {
     private MethodEditCommands() {}
 
     private static int say(
-            MethodRepository repository, MethodRollout rollout, CommandOutput output, String more) {
+            MethodStatementClient repository,
+            MethodRollout rollout,
+            CommandOutput output,
+            String more) {
         Saved<MethodRollout> saved = repository.say(rollout);
         output.saved(saved.with(MethodCommand.Shown.of(rollout, List.of())), text(rollout) + more);
         return ExitCode.DONE;
@@ -94,7 +97,7 @@ final class MethodEditCommands {
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path path = Objects.requireNonNull(file);
-            MethodRepository repository = new MethodRepository(cluster);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
             String sha256 = JoinToken.digest(path);
             PackageManifest manifest = checked(path, repository);
             MethodRollout.Item item =
@@ -123,7 +126,7 @@ final class MethodEditCommands {
             return lacking.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private static PackageManifest checked(Path path, MethodRepository repository)
+        private static PackageManifest checked(Path path, MethodStatementClient repository)
                 throws IOException {
             try (PackageFile file = PackageFile.open(path)) {
                 String vendor = file.manifest().vendor();
@@ -154,7 +157,7 @@ final class MethodEditCommands {
         }
 
         private MethodRollout planned(
-                MethodRepository repository, MethodRollout before, MethodRollout.Item item) {
+                MethodStatementClient repository, MethodRollout before, MethodRollout.Item item) {
             String name = before.name();
             Release version = item.version();
             if (before.packages().contains(item)) {
@@ -194,7 +197,7 @@ final class MethodEditCommands {
 
         /** Gives the package to every node, before the cluster state names it. @return a line for each that lacks it */
         private static List<String> upload(
-                MethodRepository repository,
+                MethodStatementClient repository,
                 Path path,
                 MethodRollout.Item item,
                 CommandOutput output)
@@ -241,7 +244,7 @@ final class MethodEditCommands {
                                 + " of "
                                 + CliFormat.bytes(item.bytes()));
                 String content =
-                        Base64.getEncoder().encodeToString(PackageFolder.part(path, offset));
+                        Base64.getEncoder().encodeToString(PackageFileStore.part(path, offset));
                 long next =
                         node.api()
                                 .uploadPackage(
@@ -287,7 +290,7 @@ final class MethodEditCommands {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            MethodRepository repository = new MethodRepository(cluster);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
             MethodRollout rollout = repository.rollout(name);
             Release wanted =
                     version != null
@@ -333,7 +336,7 @@ final class MethodEditCommands {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            MethodRepository repository = new MethodRepository(cluster);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
             MethodRollout rollout = repository.rollout(name);
             Optional<Release> to =
                     version == null ? rollout.previous() : Optional.of(listed(rollout, version));
@@ -378,7 +381,7 @@ final class MethodEditCommands {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            MethodRepository repository = new MethodRepository(cluster);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
             if (version == null) {
                 var _ = repository.method(name);
                 MethodRollout rollout = repository.rolloutOrNone(name);

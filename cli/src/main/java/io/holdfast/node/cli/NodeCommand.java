@@ -1,12 +1,12 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.Invitation;
-import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.node.init.NodeCredentialIssuer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.nio.file.Files;
@@ -102,7 +102,8 @@ final class NodeCommand {
                             named(status, node),
                             cluster.read(api -> api.certificates()).stream()
                                     .filter(c ->
-                                            NodeEnrolment.subjects(node).contains(c.identity()))
+                                            NodeCredentialIssuer.subjects(node)
+                                                    .contains(c.identity()))
                                     .toList(),
                             status.needs().stream()
                                     .filter(n -> n.subject().equals("node " + node))
@@ -139,7 +140,7 @@ final class NodeCommand {
                     cluster,
                     output,
                     confirmation,
-                    NodeEnrolment.subjects(node),
+                    NodeCredentialIssuer.subjects(node),
                     "Node " + node,
                     "holdfast node enrol " + node);
         }
@@ -175,7 +176,7 @@ final class NodeCommand {
                                 && issuer.untaken("node/" + node)
                                         .filter(i -> i.more().containsKey(Invitation.FIRST))
                                         .isPresent();
-                Saved<JoinCommandLine> invited =
+                Saved<JoinShellSnippet> invited =
                         issuer.node(
                                 node,
                                 Site.ofWord(member.site()),
@@ -187,7 +188,7 @@ final class NodeCommand {
                 return ExitCode.DONE;
             }
             Path file = ClusterFolderLayout.node(members.clusterDir(dir), node).resolve("node.yml");
-            FileAccessCheck.requireReadable(file);
+            UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
                 throw new CliException(
                         ExitCode.FAILED,
@@ -195,7 +196,7 @@ final class NodeCommand {
                         "Name the folder created by init with --cluster-dir; it has the nodes' folders.");
             }
             List<Path> written =
-                    new NodeEnrolment(
+                    new NodeCredentialIssuer(
                                     members.open(dir),
                                     RevokeSupport.known(cluster),
                                     InstantSource.system())

@@ -5,7 +5,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import io.holdfast.standard.OperatorResource;
@@ -140,7 +140,7 @@ final class OperatorCommand {
             CertificateAuthority issuer = members.open(context.clusterDir()).giving(rights);
             UUID id = before.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             if (home == null) {
-                Saved<JoinCommandLine> invited =
+                Saved<JoinShellSnippet> invited =
                         inviting.operator(name, id, issuer, members.sealed(dir));
                 output.saved(invited, "Operator " + name + " is added. " + invited.result().text());
                 return ExitCode.DONE;
@@ -154,7 +154,7 @@ final class OperatorCommand {
                                     InstantSource.system()
                                             .instant()
                                             .minus(CertificateAuthority.EARLY)),
-                            ClusterInit.MEMBER_VALIDITY,
+                            ClusterFolderCreator.MEMBER_VALIDITY,
                             List.of());
             Path file = OperatorFolder.write(home, context, name, credentials, dir);
             Saved<ResourceView> saved;

@@ -2,7 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.OperatorContext;
@@ -116,7 +116,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                                 PeerIdentity.OPERATOR,
                                 name,
                                 begin,
-                                ClusterInit.MEMBER_VALIDITY,
+                                ClusterFolderCreator.MEMBER_VALIDITY,
                                 List.of());
         boolean listed = list(cluster, full, output);
         if (listed) {

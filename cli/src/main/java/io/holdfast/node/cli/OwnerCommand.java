@@ -1,12 +1,12 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.orders.OwnerPermits;
+import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.AgentPublicKey;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
@@ -35,7 +35,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands for data owners. {@link ResourceCommands} supplies those that edit them. */
+/** Commands for data owners. {@link ResourceCommandFactory} supplies those that edit them. */
 @Command(
         name = "owner",
         subcommands = {
@@ -290,11 +290,11 @@ final class OwnerCommand {
                 List<Resource> clients,
                 @Nullable CertificateAuthority issuer)
                 throws CertificateException {
-            String signer = OwnerPermits.SIGNER + owner.id();
+            String signer = OwnerPermitCrypto.SIGNER + owner.id();
             String subject = PeerIdentity.OPERATOR + "/" + signer;
             Map<UUID, List<PublicKey>> keys =
                     clients.stream().collect(Collectors.toMap(Resource::id, AgentPublicKey::all));
-            if (OwnerPermits.isWider(OwnerPermits.of(owner.toResource()), keys)) {
+            if (OwnerPermitCrypto.isWider(OwnerPermitCrypto.of(owner.toResource()), keys)) {
                 var _ =
                         RevokeSupport.revoke(
                                 cluster,
@@ -316,12 +316,12 @@ final class OwnerCommand {
                                 PeerIdentity.OPERATOR,
                                 signer,
                                 begin,
-                                ClusterInit.MEMBER_VALIDITY,
+                                ClusterFolderCreator.MEMBER_VALIDITY,
                                 List.of());
                 permit =
                         Base64.getEncoder()
                                 .encodeToString(
-                                        OwnerPermits.make(
+                                        OwnerPermitCrypto.make(
                                                         keys,
                                                         TlsMaterial.of(
                                                                 key, InstantSource.fixed(begin)))

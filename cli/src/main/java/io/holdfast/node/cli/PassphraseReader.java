@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.chunk.PassphraseSpellings;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
@@ -71,7 +71,7 @@ final class PassphraseReader {
     }
 
     private static byte[] contents(Path file) throws IOException {
-        FileAccessCheck.requireReadable(file);
+        UnreadableFileExplainer.requireReadable(file);
         if (!Files.isRegularFile(file)) {
             throw new CliException(
                     ExitCode.USAGE,

@@ -21,9 +21,9 @@ final class PitrBackupSelector {
 
     private PitrBackupSelector() {}
 
-    /** @param text as for {@link BackupSelector}; a piece that is named by its id is taken as it is */
-    static BackupSelector find(ClusterClient cluster, String text, Instant moment) {
-        BackupSelector newest = BackupSelector.find(cluster, text, null);
+    /** @param text as for {@link BackupSelection}; a piece that is named by its id is taken as it is */
+    static BackupSelection find(ClusterClient cluster, String text, Instant moment) {
+        BackupSelection newest = BackupSelection.find(cluster, text, null);
         Source source =
                 newest.named()
                         .orElseThrow(() ->
@@ -37,15 +37,15 @@ final class PitrBackupSelector {
             return newest;
         }
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
-        List<BackupSelector> all =
-                BackupSelector.having(cluster, newest.piece().client(), source.toString());
-        Optional<BackupSelector> running =
+        List<BackupSelection> all =
+                BackupSelection.having(cluster, newest.piece().client(), source.toString());
+        Optional<BackupSelection> running =
                 all.stream()
                         .filter(c -> c.piece().backupTime().micros() < micros)
                         .findFirst()
                         .filter(c ->
                                 taken(cluster, c).filter(end -> !end.isBefore(moment)).isPresent());
-        List<BackupSelector> later =
+        List<BackupSelection> later =
                 all.reversed().stream()
                         .filter(c -> c.piece().backupTime().micros() >= micros)
                         .toList();
@@ -68,7 +68,7 @@ final class PitrBackupSelector {
     }
 
     /** When its dump ended; empty when it has none, or its agent does not say. */
-    private static Optional<Instant> taken(ClusterClient cluster, BackupSelector choice) {
+    private static Optional<Instant> taken(ClusterClient cluster, BackupSelection choice) {
         var listing =
                 new Requests.Listing(choice.piece().piece(), choice.path(), false, null, null);
         try {

@@ -38,7 +38,7 @@ final class PoolCommand extends ApiCommand {
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
-            converter = DurationOption.Seconds.class,
+            converter = DurationConverter.Seconds.class,
             defaultValue = "0",
             description =
                     "How long to wait for all pools to finish rebalancing; the exit code says whether they did.")

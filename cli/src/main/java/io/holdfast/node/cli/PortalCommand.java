@@ -1,13 +1,13 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.common.DurableFile;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.PortalConfig;
 import io.holdfast.common.config.PortalRunner;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
-import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
@@ -60,7 +60,7 @@ final class PortalCommand implements Callable<Integer> {
                     "Which portal? Name its configuration with --config.",
                     "To create one: holdfast portal add --help");
         }
-        FileAccessCheck.requireReadable(config);
+        UnreadableFileExplainer.requireReadable(config);
         PortalConfig read = PortalConfig.load(config);
         LegacyIdentityDetector.refuse(read.identity(), "The identity " + read.identity());
         ServiceLoader.load(PortalRunner.class)
@@ -182,7 +182,7 @@ final class PortalCommand implements Callable<Integer> {
                                                     InstantSource.system()
                                                             .instant()
                                                             .minus(CertificateAuthority.EARLY)),
-                                    ClusterInit.MEMBER_VALIDITY,
+                                    ClusterFolderCreator.MEMBER_VALIDITY,
                                     List.of(at.host()));
             Map<String, String> info =
                     Map.of(

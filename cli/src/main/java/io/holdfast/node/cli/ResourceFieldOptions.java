@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceField;
-import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.BooleanParser;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -46,7 +46,8 @@ final class ResourceFieldOptions {
      * @param isNew whether it makes the resource: then what a resource must have is required
      * @param left keys of fields that the command does without, or has a default for
      */
-    static void add(CommandSpec command, ResourceKind kind, boolean isNew, Set<String> left) {
+    static void add(
+            CommandSpec command, EditableResourceType kind, boolean isNew, Set<String> left) {
         for (ResourceField field : kind.fields()) {
 
             OptionSpec.Builder option =
@@ -63,7 +64,7 @@ final class ResourceFieldOptions {
     }
 
     /** What was given of the fields; an empty value takes one away. */
-    static Map<String, String> given(CommandSpec command, ResourceKind kind) {
+    static Map<String, String> given(CommandSpec command, EditableResourceType kind) {
         ParseResult parsed = command.commandLine().getParseResult();
         Map<String, String> given = new LinkedHashMap<>();
         for (ResourceField field : kind.fields()) {

@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
             "             --passphrase-file passphrase.txt"
         })
 final class RestoreCommand extends ApiCommand {
-    @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelector.HELP)
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelection.HELP)
     private String what = "";
 
     @Option(
@@ -151,9 +151,9 @@ final class RestoreCommand extends ApiCommand {
                         ? null
                         : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
                                 .truncatedTo(ChronoUnit.SECONDS);
-        BackupSelector choice =
+        BackupSelection choice =
                 moment == null
-                        ? BackupSelector.find(cluster, what, at)
+                        ? BackupSelection.find(cluster, what, at)
                         : PitrBackupSelector.find(cluster, what, moment);
         String into = target(choice, moment);
         UUID piece = choice.piece().piece();
@@ -208,7 +208,7 @@ final class RestoreCommand extends ApiCommand {
     }
 
     /** A folder, or a named source with the moment to which its logs are played. */
-    private String target(BackupSelector choice, @Nullable Instant moment) {
+    private String target(BackupSelection choice, @Nullable Instant moment) {
         String into =
                 Optional.ofNullable(target)
                         .or(() -> choice.named().filter(s -> !s.isTree()).map(Source::toString))

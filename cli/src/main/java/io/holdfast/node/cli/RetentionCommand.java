@@ -196,7 +196,8 @@ final class RetentionCommand {
             // Refused here already, before anybody is asked for a yes.
             String kept = kept(PolicyResource.of(changed.toResource()));
             String costs =
-                    ImpactPreview.of(cluster, new Requests.Changes(List.of(changed), List.of()))
+                    ChangeImpactPrinter.of(
+                                    cluster, new Requests.Changes(List.of(changed), List.of()))
                             .text();
             if (!costs.isEmpty()) {
                 output.note(costs.strip());

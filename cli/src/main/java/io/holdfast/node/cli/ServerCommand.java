@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccessCheck;
-import io.holdfast.node.config.MbrBoot;
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ final class ServerCommand implements Callable<Integer> {
                     "See: holdfast server --help");
         }
         if (yml != null) {
-            FileAccessCheck.requireReadable(yml);
+            UnreadableFileExplainer.requireReadable(yml);
         }
         if (yml != null && !Files.isRegularFile(yml)) {
             throw new CliException(
@@ -71,7 +71,7 @@ final class ServerCommand implements Callable<Integer> {
         Path record = mbr;
         NodeConfig complete =
                 record != null
-                        ? new MbrBoot().load(record, Optional.ofNullable(yml))
+                        ? new MbrNodeBootstrap().load(record, Optional.ofNullable(yml))
                         : NodeConfig.load(java.util.Objects.requireNonNull(yml));
         ServerRunner runner =
                 ServiceLoader.load(ServerRunner.class)

@@ -2,7 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.agent.proto.v1.Setting;
 import io.holdfast.agent.proto.v1.SettingsDocument;
-import io.holdfast.common.TerminalText;
+import io.holdfast.common.TerminalEscaper;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -118,6 +118,6 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
     }
 
     private static String shown(String text) {
-        return TerminalText.harmless(text).replace("\n", "\\x0a");
+        return TerminalEscaper.harmless(text).replace("\n", "\\x0a");
     }
 }

@@ -33,7 +33,7 @@ record ShortId(String text) {
         return among(
                 "backup",
                 "holdfast backups",
-                () -> PiecePaginator.all(cluster).map(PieceView::piece));
+                () -> PagedPieceFetcher.all(cluster).map(PieceView::piece));
     }
 
     UUID job(ClusterClient cluster) {

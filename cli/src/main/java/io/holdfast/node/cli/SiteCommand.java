@@ -11,8 +11,8 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.init.EscrowedFiles;
-import io.holdfast.node.init.MemberJoin;
-import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.node.init.InvitedMemberFolderCreator;
+import io.holdfast.node.init.NodeCredentialIssuer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Mbr;
@@ -84,10 +84,10 @@ final class SiteCommand {
                 description = "Write the nodes' folders here instead, to be copied there.")
         private boolean folder;
 
-        private record Added(@JsonUnwrapped SitesView sites, List<JoinCommandLine> join) {}
+        private record Added(@JsonUnwrapped SitesView sites, List<JoinShellSnippet> join) {}
 
         /** Joins here in the node's place. @return its {@code node.yml} */
-        static Path write(Path dir, String node, JoinCommandLine line, CommandOutput output)
+        static Path write(Path dir, String node, JoinShellSnippet line, CommandOutput output)
                 throws IOException, ConfigException {
             Path home = ClusterFolderLayout.node(dir, node);
             if (Files.exists(home)) {
@@ -96,7 +96,8 @@ final class SiteCommand {
             }
             JoinClient client = new JoinClient(JoinToken.parse(line.token()), dir, output::note);
             Path config =
-                    new MemberJoin(client.claim(), InstantSource.system(), new SecureRandom())
+                    new InvitedMemberFolderCreator(
+                                    client.claim(), InstantSource.system(), new SecureRandom())
                             .node(dir);
             client.done().ifPresent(output::note);
             return config;
@@ -127,9 +128,9 @@ final class SiteCommand {
             Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(added.word(), names));
             StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
             text.append(folder ? "Copy each folder to its machine, and start it there:\n" : "");
-            List<JoinCommandLine> lines = new ArrayList<>();
+            List<JoinShellSnippet> lines = new ArrayList<>();
             for (NodeAddress node : saved.result().nodes(added)) {
-                JoinCommandLine line =
+                JoinShellSnippet line =
                         inviting.node(node.id(), added, node.host(), issuer, sealed, true).result();
                 if (folder) {
                     text.append(
@@ -194,7 +195,7 @@ final class SiteCommand {
                             .toList();
             RevokeSupport.revoke(
                     cluster,
-                    nodes.stream().flatMap(n -> NodeEnrolment.subjects(n).stream()).toList(),
+                    nodes.stream().flatMap(n -> NodeCredentialIssuer.subjects(n).stream()).toList(),
                     "site removed: " + confirmation.reason());
             StringBuilder text =
                     new StringBuilder(

@@ -149,7 +149,7 @@ final class StorageCommand {
         @Option(
                 names = "--wait",
                 paramLabel = "SECONDS",
-                converter = DurationOption.Seconds.class,
+                converter = DurationConverter.Seconds.class,
                 defaultValue = "0",
                 description = "How long to wait for it to catch up. Default: ${DEFAULT-VALUE}.")
         private long waitSeconds;

@@ -6,7 +6,7 @@ import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.EscrowedFiles;
-import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.node.init.NodeCredentialIssuer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 final class StorageNodeCommands {
     private StorageNodeCommands() {}
 
-    private record Changed(String node, String site, List<JoinCommandLine> join) {}
+    private record Changed(String node, String site, List<JoinShellSnippet> join) {}
 
     /** Adds one. */
     @Command(
@@ -80,7 +80,7 @@ final class StorageNodeCommands {
             Saved<?> saved =
                     SiteCommand.change(
                             cluster, new SiteApi.SiteChange(at.word(), List.of(name), node));
-            JoinCommandLine line = inviting.node(node, at, name, issuer, sealed, true).result();
+            JoinShellSnippet line = inviting.node(node, at, name, issuer, sealed, true).result();
             output.saved(
                     saved.with(new Changed(node, at.word(), folder ? List.of() : List.of(line))),
                     "Storage node "
@@ -123,7 +123,7 @@ final class StorageNodeCommands {
                             cluster, new SiteApi.SiteChange(member.site(), List.of(), node));
             RevokeSupport.revoke(
                     cluster,
-                    NodeEnrolment.subjects(node),
+                    NodeCredentialIssuer.subjects(node),
                     "node removed: " + confirmation.reason());
             output.saved(
                     saved.with(new Changed(node, member.site(), List.of())),

@@ -32,7 +32,7 @@ final class SwitchoverCommand extends ApiCommand {
             names = "--drain",
             paramLabel = "TIME",
             defaultValue = "60s",
-            converter = DurationOption.class,
+            converter = DurationConverter.class,
             description = {
                 "How long running jobs are waited for before they are checkpointed, 0s to 15m.",
                 "Default: ${DEFAULT-VALUE}."
@@ -43,7 +43,7 @@ final class SwitchoverCommand extends ApiCommand {
             names = "--barrier",
             paramLabel = "TIME",
             defaultValue = "90s",
-            converter = DurationOption.class,
+            converter = DurationConverter.class,
             description = {
                 "How long the other site may take to catch up, 1s to 10m; then the switchover is",
                 "rolled back. Default: ${DEFAULT-VALUE}."
@@ -82,7 +82,7 @@ final class SwitchoverCommand extends ApiCommand {
                         operation,
                         drainSeconds,
                         barrierSeconds);
-        FailoverProgress steps = new FailoverProgress(operation, output);
+        FailoverProgressPrinter steps = new FailoverProgressPrinter(operation, output);
         SwitchoverView view =
                 cluster.write(api ->
                         steps.tellDuring(

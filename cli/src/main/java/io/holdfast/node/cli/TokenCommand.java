@@ -4,7 +4,7 @@ import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.AccountToken;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.Rights;
@@ -71,7 +71,7 @@ final class TokenCommand {
             Rights rights = Rights.parse(role);
             OperatorCommand.noteEmptyScopes(cluster, rights, output);
             Duration life = TimeSpan.parse(valid);
-            if (!life.isPositive() || life.compareTo(ClusterInit.MEMBER_VALIDITY) > 0) {
+            if (!life.isPositive() || life.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "A token cannot be valid for " + valid + ".",

@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.AccountToken;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.init.UserAccount;
@@ -187,7 +187,8 @@ final class UserCommand {
             CertificateAuthority issuer =
                     members.open(cluster.context().clusterDir()).giving(rights);
             return opening.give(
-                    accounts.fresh(name, Optional.empty(), issuer, ClusterInit.MEMBER_VALIDITY),
+                    accounts.fresh(
+                            name, Optional.empty(), issuer, ClusterFolderCreator.MEMBER_VALIDITY),
                     cluster,
                     accounts,
                     accounts::add,
@@ -241,7 +242,11 @@ final class UserCommand {
                                     CertifiedRights.orNone(AccountSupport.proved(old, opened))));
             if (anew) {
                 return opening.give(
-                        accounts.fresh(name, Optional.of(old), issuer, ClusterInit.MEMBER_VALIDITY),
+                        accounts.fresh(
+                                name,
+                                Optional.of(old),
+                                issuer,
+                                ClusterFolderCreator.MEMBER_VALIDITY),
                         cluster,
                         accounts,
                         next -> accounts.replace(old, next),

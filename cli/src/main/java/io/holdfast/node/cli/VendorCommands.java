@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.agent.packages.PackageFile;
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.VendorKeys;
-import io.holdfast.agent.packages.VendorTrust;
+import io.holdfast.agent.packages.VendorTrustStatement;
 import io.holdfast.common.DurableFile;
 import io.holdfast.node.api.Saved;
 import io.holdfast.standard.Json;
@@ -95,9 +95,9 @@ final class VendorCommands {
             try (InputStream in = Files.newInputStream(path)) {
                 keys = publicKeys(path, TextFiles.decode(in.readNBytes(MAX_BYTES)));
             }
-            MethodRepository repository = new MethodRepository(cluster);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
             boolean drops = !keys.containsAll(repository.keys(vendor));
-            Saved<VendorTrust> saved = repository.trust(vendor, keys);
+            Saved<VendorTrustStatement> saved = repository.trust(vendor, keys);
             output.saved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
                     "Vendor "
@@ -126,7 +126,7 @@ final class VendorCommands {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            MethodRepository repository = new MethodRepository(cluster);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
             if (repository.entry(Resource.Type.VENDOR, name).isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
@@ -139,7 +139,7 @@ final class VendorCommands {
                             + name
                             + ", and backups that need them will fail.",
                     output);
-            Saved<VendorTrust> saved = repository.trust(name, List.of());
+            Saved<VendorTrustStatement> saved = repository.trust(name, List.of());
             output.saved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
                     "Vendor " + name + " is no longer trusted.");

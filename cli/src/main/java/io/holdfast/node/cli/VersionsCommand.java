@@ -53,13 +53,13 @@ final class VersionsCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        BackupSelector newest = BackupSelector.find(cluster, file, null);
+        BackupSelection newest = BackupSelection.find(cluster, file, null);
         if (!file.contains(":/")) {
             throw new CliException(
                     ExitCode.USAGE, "'" + file + "' names no file.", "Name one: CLIENT:/PATH.");
         }
-        List<BackupSelector> all =
-                BackupSelector.having(
+        List<BackupSelection> all =
+                BackupSelection.having(
                         cluster, newest.piece().client(), file.substring(file.indexOf(':') + 1));
         List<Version> versions = new ArrayList<>();
         int looked = Math.min(limit, all.size());
@@ -93,14 +93,14 @@ final class VersionsCommand extends ApiCommand {
     }
 
     /** A source that is one file is listed under its name. */
-    private static boolean isMeant(EntryView found, BackupSelector choice) {
+    private static boolean isMeant(EntryView found, BackupSelection choice) {
         return found.path().equals(choice.path())
                 || choice.path().isEmpty()
                         && "1".equals(choice.piece().optional().get("files"))
                         && choice.piece().root().endsWith("/" + found.path());
     }
 
-    private void add(List<Version> versions, ClusterClient cluster, BackupSelector choice) {
+    private void add(List<Version> versions, ClusterClient cluster, BackupSelection choice) {
         List<EntryView> found;
         try {
             found =

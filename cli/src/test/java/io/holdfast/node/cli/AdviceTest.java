@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.modeswitch.AddressResolver;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Resource;
@@ -158,7 +158,7 @@ class AdviceTest {
                         Resource.class,
                         ClientKeys.class,
                         AddressResolver.class,
-                        FileAccessCheck.class,
+                        UnreadableFileExplainer.class,
                         ClusterState.class,
                         CatalogException.class,
                         HoldfastCommand.class)) {

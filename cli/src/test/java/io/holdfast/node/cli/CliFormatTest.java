@@ -2,13 +2,15 @@ package io.holdfast.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.common.TerminalText;
+import io.holdfast.common.TerminalEscaper;
 import org.junit.jupiter.api.Test;
 
 class CliFormatTest {
     @Test
     void whatATerminalWouldObeyIsShown() {
-        assertThat(TerminalText.harmless("a\u001b[2J\r\u009b1m\u202egpj.exe\n\u00e9 \ud83d\ude00"))
+        assertThat(
+                        TerminalEscaper.harmless(
+                                "a\u001b[2J\r\u009b1m\u202egpj.exe\n\u00e9 \ud83d\ude00"))
                 .isEqualTo("a\\x1b[2J\\x0d\\x9b1m\\u202egpj.exe\n\u00e9 \ud83d\ude00");
     }
 

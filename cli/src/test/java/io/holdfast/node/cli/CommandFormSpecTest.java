@@ -124,10 +124,10 @@ class CommandFormSpecTest {
 
     @Test
     void theLineIsForAShellAndHasNoSecret() {
-        assertThat(CommandInvocation.of("upgrade", Map.of()).line())
+        assertThat(FilledCommandForm.of("upgrade", Map.of()).line())
                 .isEqualTo("holdfast upgrade --check");
         assertThat(
-                        CommandInvocation.of(
+                        FilledCommandForm.of(
                                         "client add",
                                         Map.of(
                                                 "0",
@@ -144,7 +144,7 @@ class CommandFormSpecTest {
                 .isEqualTo(
                         "holdfast client add db1 --source '/it'\\''s' --source '/$(id)' --passphrase-file passphrase.txt --owner=@x --invite");
         assertThat(
-                        CommandInvocation.of(
+                        FilledCommandForm.of(
                                         "policy set", Map.of("0", "-x", "rpo", "", "reason", ""))
                                 .line())
                 .isEqualTo("holdfast policy set --rpo '' -- -x");

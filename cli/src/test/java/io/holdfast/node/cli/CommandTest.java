@@ -24,7 +24,7 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.PortalSessions;
+import io.holdfast.node.rest.PortalSessionResolver;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.ClientResource;
@@ -117,7 +117,7 @@ class CommandTest {
                             (_, _, _) -> {},
                             (_, _) -> {},
                             InstantSource.system(),
-                            PortalSessions.NONE);
+                            PortalSessionResolver.NONE);
             SERVERS.add(server);
             text =
                     text.replace(

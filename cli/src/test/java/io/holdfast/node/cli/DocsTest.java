@@ -2,7 +2,7 @@ package io.holdfast.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -86,7 +86,7 @@ class DocsTest {
     @Test
     void everyExitCodeErrorAndAlarmIsExplained() throws Exception {
         assertThat(explained("Exit codes")).hasSameElementsAs(constants(ExitCode.class));
-        assertThat(explained("Alarms")).hasSameElementsAs(constants(SecurityAlarms.class));
+        assertThat(explained("Alarms")).hasSameElementsAs(constants(SecurityAlarmSink.class));
         assertThat(explained("Errors"))
                 .hasSameElementsAs(
                         Stream.of(ApiException.Kind.values())

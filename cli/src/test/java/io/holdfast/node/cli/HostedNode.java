@@ -9,7 +9,7 @@ import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.PortalSessions;
+import io.holdfast.node.rest.PortalSessionResolver;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -56,7 +56,7 @@ public final class HostedNode implements AutoCloseable {
                         (_, _, _) -> {},
                         (_, _) -> {},
                         InstantSource.system(),
-                        PortalSessions.NONE);
+                        PortalSessionResolver.NONE);
         ResourceSeedFile.read(cluster.resolve("resources.json"))
                 .forEach(r -> api.resources.add(ResourceView.of(r, 1)));
         OperatorContext first = OperatorContext.read(ClusterFolderLayout.context(cluster));

@@ -41,7 +41,7 @@ class InServerCommandRunnerTest {
         StringWriter text = new StringWriter();
         try (InServerCommandRunner sandbox =
                 new InServerCommandRunner(
-                        new CommandInvocation(CommandFormSpec.find(words).orElseThrow(), values),
+                        new FilledCommandForm(CommandFormSpec.find(words).orElseThrow(), values),
                         node.context,
                         typed)) {
             int code = sandbox.run(new PrintWriter(text), new PrintWriter(text), false);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.chunk.bucket.AccessKeySource;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ class KeyFileAccessCheckTest {
 
     @Test
     void aKeyOfRootAloneIsRefusedForANodeOfAnotherUser() throws IOException {
-        assumeTrue(FileAccessCheck.isRoot(), "only root can give a file away");
+        assumeTrue(UnreadableFileExplainer.isRoot(), "only root can give a file away");
         Path key = key("rw-------");
         Files.setAttribute(dir, "unix:uid", NOBODY);
 

@@ -137,7 +137,7 @@ final class AccessRules {
     private static Object write(ClientScope scope, Apis.Call call) {
         return call.on(
                 ResourceWriteRules.allowed(
-                        scope, ResourceEdits.of(call, scope.state()).orElseThrow()));
+                        scope, ResourceEditDeriver.of(call, scope.state()).orElseThrow()));
     }
 
     private void clients() {

@@ -49,7 +49,7 @@ public final class ApprovalGate implements ApprovalApi {
 
     private final String self;
     private final NodeApi node;
-    private final ApprovalStore store;
+    private final ApprovalClusterAccess store;
     private final RevocationLookup revocations;
     private final Audit audit;
     private final InstantSource clock;
@@ -62,7 +62,7 @@ public final class ApprovalGate implements ApprovalApi {
     public ApprovalGate(
             String self,
             NodeApi node,
-            ApprovalStore store,
+            ApprovalClusterAccess store,
             RevocationLookup revocations,
             Audit audit,
             InstantSource clock) {
@@ -133,8 +133,8 @@ public final class ApprovalGate implements ApprovalApi {
 
     private Object judge(Apis.Call call) {
         Set<Resource.Type> types =
-                ResourceEdits.of(call, store.state())
-                        .map(changes -> ResourceEdits.types(changes, store.state()))
+                ResourceEditDeriver.of(call, store.state())
+                        .map(changes -> ResourceEditDeriver.types(changes, store.state()))
                         .orElse(Set.of());
         if (types.contains(Resource.Type.APPROVAL) || types.contains(Resource.Type.FOUR_EYES)) {
             throw ApiException.forbidden(

@@ -12,7 +12,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.node.jobs.GroupRestoreJob;
+import io.holdfast.node.jobs.GroupRestoreRecord;
 import io.holdfast.node.service.DestructiveChanges;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -80,7 +80,7 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
             case Requests.Expire e ->
                     Optional.of(expiry(e, e.pieces().stream().map(node::piece).toList()));
             case GroupRestoreApi.GroupStart start ->
-                    GroupRestoreJob.find(state, start.id())
+                    GroupRestoreRecord.find(state, start.id())
                             .filter(job -> !job.terms().dryRun())
                             .map(job -> overwriting(job, start.reason()));
             case Requests.Release r -> Optional.of(release(r, state));
@@ -110,7 +110,7 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
                                     "DR would take over by command only.",
                                     a.reason()));
             case null, default ->
-                    ResourceEdits.of(call, state)
+                    ResourceEditDeriver.of(call, state)
                             .map(changes -> edit(changes, state))
                             .filter(danger -> !danger.harm.isEmpty());
         };
@@ -165,8 +165,8 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
         String held =
                 hold.client()
                         .map(id ->
-                                ResourceEdits.stored(state, id)
-                                        .map(ResourceEdits::name)
+                                ResourceEditDeriver.stored(state, id)
+                                        .map(ResourceEditDeriver::name)
                                         .orElse("client " + id))
                         .orElseGet(() -> "piece " + hold.piece().orElseThrow());
         return plain(
@@ -175,8 +175,8 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
                 request.reason());
     }
 
-    private static ApprovalReason overwriting(GroupRestoreJob job, @Nullable String reason) {
-        GroupRestoreJob.Terms terms = job.terms();
+    private static ApprovalReason overwriting(GroupRestoreRecord job, @Nullable String reason) {
+        GroupRestoreRecord.Terms terms = job.terms();
         List<String> details = new ArrayList<>(List.of("group restore " + job.id()));
         for (GroupRestoreApi.GroupRule rule : terms.rules()) {
             GroupRestoreApi.ReferenceBackup reference = terms.references().get(rule.reference());
@@ -221,13 +221,14 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
                 Stream.concat(
                                 changes.put().stream().map(ResourceView::toResource),
                                 changes.delete().stream()
-                                        .flatMap(id -> ResourceEdits.stored(state, id).stream()))
-                        .map(ResourceEdits::name)
+                                        .flatMap(id ->
+                                                ResourceEditDeriver.stored(state, id).stream()))
+                        .map(ResourceEditDeriver::name)
                         .toList();
         return new ApprovalReason(
                 (changes.put().isEmpty() ? "remove " : "change ") + DestructiveChanges.some(names),
                 harm,
-                ResourceEdits.lines(changes, state),
+                ResourceEditDeriver.lines(changes, state),
                 "");
     }
 

@@ -14,7 +14,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.jobs.OwnerCopyRestores;
+import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -240,13 +240,13 @@ final class OwnerAccessRules {
                 "restore one owner's backup to another owner's system");
         require(
                 isOwn
-                        || (OwnerCopyRestores.lends(state, source)
-                                && OwnerCopyRestores.lends(state, client)),
+                        || (OwnerRestoreParams.lends(state, source)
+                                && OwnerRestoreParams.lends(state, client)),
                 "restore one system's backup to another without a permit for both");
         String target = asked.targetPath();
         boolean isCopy =
                 ClientOwnership.of(state, client)
-                                .flatMap(owner -> OwnerCopyRestores.nameIn(owner, target))
+                                .flatMap(owner -> OwnerRestoreParams.nameIn(owner, target))
                                 .isPresent()
                         && Objects.toString(asked.overwrite(), "refuse").equals("refuse");
         require(

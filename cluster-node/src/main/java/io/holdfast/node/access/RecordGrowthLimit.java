@@ -44,7 +44,7 @@ final class RecordGrowthLimit {
                                 Math.max(
                                         0,
                                         weight(view.toResource())
-                                                - ResourceEdits.stored(state, view.id())
+                                                - ResourceEditDeriver.stored(state, view.id())
                                                         .map(RecordGrowthLimit::weight)
                                                         .orElse(0L)))
                         .sum();

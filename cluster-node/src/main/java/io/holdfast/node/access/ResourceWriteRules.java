@@ -4,8 +4,8 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.init.AgentPublicKey;
-import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.service.DestructiveChanges;
 import io.holdfast.node.state.ClientOwnership;
@@ -79,7 +79,7 @@ final class ResourceWriteRules {
     }
 
     private void put(Resource next) {
-        Optional<Resource> old = ResourceEdits.stored(state, next.id());
+        Optional<Resource> old = ResourceEditDeriver.stored(state, next.id());
         old.ifPresent(this::requireOwn);
         if (next.type() == Resource.Type.INVITATION) {
             requireForNewClient(Invitation.of(next));
@@ -93,7 +93,7 @@ final class ResourceWriteRules {
 
     private void delete(UUID id) {
         requireOwn(
-                ResourceEdits.stored(state, id)
+                ResourceEditDeriver.stored(state, id)
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.NOT_FOUND,
@@ -112,9 +112,10 @@ final class ResourceWriteRules {
                         });
         if (resource.type() == Resource.Type.INVITATION) {
             requireNot(
-                    !isOwnInvitation(scope, resource), "withdraw " + ResourceEdits.name(resource));
+                    !isOwnInvitation(scope, resource),
+                    "withdraw " + ResourceEditDeriver.name(resource));
         } else if (!scope.isAll() && !scope.has(resource)) {
-            throw scope.refusal("change " + ResourceEdits.name(resource) + " in this way");
+            throw scope.refusal("change " + ResourceEditDeriver.name(resource) + " in this way");
         }
     }
 
@@ -153,7 +154,7 @@ final class ResourceWriteRules {
     }
 
     private void client(Optional<Resource> old, Resource next) {
-        String name = ResourceEdits.name(next);
+        String name = ResourceEditDeriver.name(next);
         ClientResource now = ClientResource.of(next);
         Optional<ClientResource> was = old.map(ClientResource::of);
         BackupRules rules = was.map(ClientResource::rules).orElse(BackupRules.NONE);
@@ -197,7 +198,7 @@ final class ResourceWriteRules {
     private static List<Object> keys(Resource client) {
         return List.of(
                 agentKeys(client),
-                ClientSecrets.fields(client),
+                EscrowedClientSecrets.fields(client),
                 client.optional().getOrDefault(DedupDomainMoveFields.MOVE, ""),
                 DedupDomainMoveFields.former(client),
                 ClientResource.of(client).domainKey());

@@ -11,7 +11,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.view.SpaceHealthChecks;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.PendingExpiry;
@@ -63,7 +63,10 @@ final class ScopedViews {
                             .map(v ->
                                     changes.has(resource)
                                             ? v
-                                            : blank(v, ClientSecrets.fields(resource).keySet()));
+                                            : blank(
+                                                    v,
+                                                    EscrowedClientSecrets.fields(resource)
+                                                            .keySet()));
             case ALERT ->
                     whole.filter(_ -> scope.isAll()).map(v -> blank(v, v.optional().keySet()));
             // Whoever has these slots can guess at the passphrase, and nobody sees it.

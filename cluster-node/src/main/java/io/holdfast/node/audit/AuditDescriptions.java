@@ -13,7 +13,7 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
@@ -375,7 +375,7 @@ final class AuditDescriptions {
 
     /** What people write into a resource, without their free notes. */
     private static Map<String, String> told(Resource resource) {
-        Optional<ResourceKind> kind = ResourceKind.of(resource.type());
+        Optional<EditableResourceType> kind = EditableResourceType.of(resource.type());
         Map<String, String> told =
                 new TreeMap<>(kind.map(k -> k.words(resource)).orElse(resource.info()));
         told.keySet()
@@ -387,7 +387,7 @@ final class AuditDescriptions {
     /** What programs write into it, such as keys. */
     private static Map<String, String> untold(Resource resource) {
         Map<String, String> untold = new TreeMap<>(resource.optional());
-        if (ResourceKind.of(resource.type()).isEmpty()) {
+        if (EditableResourceType.of(resource.type()).isEmpty()) {
             untold.putAll(resource.info());
             untold.keySet().removeAll(DETAILS);
         }

@@ -37,7 +37,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
     private final String run = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
     private final InstantSource clock;
     private final Runnable wake;
-    private final SpoolFile file;
+    private final WriteBehindMapFile file;
     private final Map<String, NotedDeed> waiting = new LinkedHashMap<>();
     private final Map<RefusalAggregator.Sum, Draft> sums = new LinkedHashMap<>();
     private RefusalAggregator flood = new RefusalAggregator();
@@ -61,7 +61,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         this.floodSince = clock.instant();
         Path path = folder.resolve("waiting");
         int damaged = 0;
-        for (var left : SpoolFile.read(path).entrySet()) {
+        for (var left : WriteBehindMapFile.read(path).entrySet()) {
             try {
                 NotedDeed found = NotedDeed.parse(left.getValue());
 
@@ -77,7 +77,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         }
         Map<String, String> lines = new LinkedHashMap<>();
         waiting.forEach((key, noted) -> lines.put(key, noted.line()));
-        this.file = new SpoolFile(path, lines);
+        this.file = new WriteBehindMapFile(path, lines);
         if (damaged > 0) {
             note(lost(damaged + " lines of " + path + " could not be read"), Origin.NONE);
         }

@@ -4,7 +4,7 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.folder.StoreReader;
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
@@ -16,20 +16,20 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.RecoveryReport;
 import io.holdfast.node.cli.RecoveryRunner;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.config.SiteRoleFile;
-import io.holdfast.node.init.AlertSecret;
+import io.holdfast.node.init.AlertSecretCipher;
 import io.holdfast.node.init.ClusterFolderLayout;
-import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.node.init.UnlockedMbr;
-import io.holdfast.node.site.PostRecoveryStart;
+import io.holdfast.node.site.PostRecoveryFailover;
 import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.StateBackupFile;
-import io.holdfast.replication.raft.RaftLogEligibility;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.PromotionEligibilityTracker;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
@@ -121,7 +121,7 @@ final class NodeRecovery {
             return wish.store();
         }
         Path own =
-                RecoveredNodeFolder.store(
+                RecoveryStagingFolder.store(
                         wish.folder(), wish.node().orElseGet(() -> self(mbr, Optional.empty())));
         return FolderChunkStore.findIncarnation(own).map(_ -> own);
     }
@@ -149,9 +149,9 @@ final class NodeRecovery {
                 all.stream()
                         .filter(n ->
                                 named.map(n.id()::equals).orElse(true)
-                                        && MbrBoot.canBind(
+                                        && MbrNodeBootstrap.canBind(
                                                 named.isPresent()
-                                                        ? BindAddress.host(n.host())
+                                                        ? BindAddressChooser.host(n.host())
                                                         : n.host()))
                         .map(NodeAddress::id)
                         .toList();
@@ -167,7 +167,7 @@ final class NodeRecovery {
                     "This machine has the address of no node"
                             + named.map(id -> " " + id).orElse("")
                             + "; the MBR lists "
-                            + MbrBoot.shown(all)
+                            + MbrNodeBootstrap.shown(all)
                             + ".",
                     "Give it the lost node's address, or point that node's host name at it; behind NAT, say --node ID.");
         }
@@ -175,7 +175,7 @@ final class NodeRecovery {
     }
 
     void run(Consumer<String> confirm) throws IOException, ConfigException, InterruptedException {
-        try (RecoveredNodeFolder home = new RecoveredNodeFolder(wish.folder(), self);
+        try (RecoveryStagingFolder home = new RecoveryStagingFolder(wish.folder(), self);
                 SurvivingNodeClient others = new SurvivingNodeClient(keys, self, clock)) {
             requireFree();
             RecoveryPlan plan = look(others);
@@ -210,7 +210,7 @@ final class NodeRecovery {
                     "it has no storage",
                     "Bring the store to a node that has, and omit --store here.");
         }
-        Path own = RecoveredNodeFolder.store(wish.folder(), self);
+        Path own = RecoveryStagingFolder.store(wish.folder(), self);
         if (ClusterFolderLayout.isOccupied(own) && !Files.isSameFile(own, store.get())) {
             throw RecoveryPlan.refused(
                     self,
@@ -255,7 +255,8 @@ final class NodeRecovery {
         if (!other.node(self).equals(mbr.node(self))) {
             throw RecoveryPlan.refused(
                     self,
-                    "the cluster state to recover from lists " + MbrBoot.shown(other.others("")),
+                    "the cluster state to recover from lists "
+                            + MbrNodeBootstrap.shown(other.others("")),
                     "Recover one of those.");
         }
     }
@@ -306,11 +307,12 @@ final class NodeRecovery {
                 "Repeat this command.");
     }
 
-    private void join(RecoveredNodeFolder home, SurvivingNodeClient others, NodeDescription leader)
+    private void join(
+            RecoveryStagingFolder home, SurvivingNodeClient others, NodeDescription leader)
             throws IOException, ConfigException {
         LogTail active = others.record(leader);
         ClusterState state = active.materialize();
-        RecoveryCertificates made = newKeys(state);
+        RecoveryCertIssuer made = newKeys(state);
         findings.say(summary("The cluster state of node " + leader.node(), state), counts(state));
         NodeConfig config = home.write(keys, made.enrolment(), state, settings());
         enter(made, state, others.address(leader));
@@ -328,7 +330,7 @@ final class NodeRecovery {
                     Duration.ofNanos(Long.MAX_VALUE),
                     amendment::takes)) {
                 standsIn = amendment.tail();
-                PostRecoveryStart.keep(config.data(), standsIn);
+                PostRecoveryFailover.keep(config.data(), standsIn);
             } else {
                 findings.problem(
                         "The store is incomplete, so the cluster state in it is not merged: changes that only this site had are not reported.");
@@ -363,7 +365,7 @@ final class NodeRecovery {
     }
 
     /** Writes the operator and the revocation into the running record. Either may be refused while a site is missing. */
-    private void enter(RecoveryCertificates made, ClusterState state, NodeAddress leader) {
+    private void enter(RecoveryCertIssuer made, ClusterState state, NodeAddress leader) {
         RevocationResource revocation = made.revocation();
         try {
             var _ =
@@ -400,8 +402,7 @@ final class NodeRecovery {
         }
     }
 
-    private static <T> T ask(
-            RecoveryCertificates made, NodeAddress node, Function<NodeApi, T> call) {
+    private static <T> T ask(RecoveryCertIssuer made, NodeAddress node, Function<NodeApi, T> call) {
         try (HttpClient pool = TlsIdentity.pool(made.operator())) {
             return call.apply(
                     RestClient.of(pool, new TlsIdentity(made.operator()), node.rest()).api());
@@ -410,14 +411,14 @@ final class NodeRecovery {
 
     // ---------------------------------------------------------------- from a store
 
-    private void alone(RecoveredNodeFolder home, Consumer<String> confirm)
+    private void alone(RecoveryStagingFolder home, Consumer<String> confirm)
             throws IOException, ConfigException {
         StateBackupFile from =
                 copy.orElseThrow(() ->
                         RecoveryPlan.refused(
                                 self,
                                 "no site answers with a majority of its nodes, and there is no store at "
-                                        + RecoveredNodeFolder.store(wish.folder(), self),
+                                        + RecoveryStagingFolder.store(wish.folder(), self),
                                 "Mount one there, or name one with --store; or start the other nodes."));
         ClusterState state = from.tail().materialize();
         requireListed(state.mbr().orElseThrow());
@@ -434,7 +435,7 @@ final class NodeRecovery {
                         + from.written()
                         + ". A site that is running but unreachable from here will be fenced.");
         findings.say(summary("The cluster state of " + from.written(), state), counts(state));
-        RecoveryCertificates made = newKeys(state);
+        RecoveryCertIssuer made = newKeys(state);
         NodeConfig config = home.write(keys, made.enrolment(), state, settings());
         StateRollForward amendment = amendment(from.tail());
         var _ = rebuild(config, state, BRIEF, amendment::takes);
@@ -457,7 +458,7 @@ final class NodeRecovery {
                                 from.node(), from.written(), promise, from.settings(), from.tail())
                         .write(store.orElseThrow(), keys.clusterKey().getPrivate(), random);
         standBy(config, amendment.tail(), promise);
-        PostRecoveryStart.order(config.data(), promise, wish.operator(), reason());
+        PostRecoveryFailover.order(config.data(), promise, wish.operator(), reason());
         Instant until =
                 clock.instant()
                         .plus(config.collection().undelete())
@@ -484,7 +485,8 @@ final class NodeRecovery {
         }
     }
 
-    private void follow(RecoveredNodeFolder home, SurvivingNodeClient others, NodeDescription first)
+    private void follow(
+            RecoveryStagingFolder home, SurvivingNodeClient others, NodeDescription first)
             throws IOException, ConfigException {
         LogTail tail = others.record(first);
         ClusterState state = tail.materialize();
@@ -513,9 +515,9 @@ final class NodeRecovery {
     /** As a member that a failover may read. */
     private static void standBy(NodeConfig config, LogTail tail, Epoch promise) throws IOException {
         Path raft = config.data().resolve("raft");
-        var _ = StorageIncarnation.readOrCreate(raft, UUID::randomUUID);
-        RaftLogEligibility.of(raft).admit();
-        PostRecoveryStart.keep(config.data(), tail);
+        var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
+        PromotionEligibilityTracker.of(raft).admit();
+        PostRecoveryFailover.keep(config.data(), tail);
         stand(config, "STANDBY", tail, promise);
     }
 
@@ -551,7 +553,7 @@ final class NodeRecovery {
     }
 
     private void finish(
-            RecoveredNodeFolder home, Optional<RecoveryCertificates> made, ClusterState state)
+            RecoveryStagingFolder home, Optional<RecoveryCertIssuer> made, ClusterState state)
             throws IOException {
         Optional<Path> context =
                 made.isEmpty() ? Optional.empty() : Optional.of(operator(made.get(), state));
@@ -572,11 +574,11 @@ final class NodeRecovery {
                 .forEach(alert ->
                         findings.next(
                                 "this node cannot send an alert without its secret: "
-                                        + AlertSecret.advice(alert.name())));
+                                        + AlertSecretCipher.advice(alert.name())));
     }
 
     /** @return the context; beside the first operator's folder where that has survived */
-    private Path operator(RecoveryCertificates made, ClusterState state) throws IOException {
+    private Path operator(RecoveryCertIssuer made, ClusterState state) throws IOException {
         Path folder = wish.folder().resolve("operator");
         for (int n = 2; ClusterFolderLayout.isOccupied(folder); n++) {
             folder = wish.folder().resolve("operator-" + n);
@@ -590,9 +592,9 @@ final class NodeRecovery {
     }
 
     /** What the passphrase opens of each dedup domain; one that it does not open is a problem. */
-    static Map<UUID, DomainSecret> domains(
+    static Map<UUID, UnlockedDomainKeys> domains(
             UnlockedMbr keys, ClusterState state, RecoveryReport findings) {
-        Map<UUID, DomainSecret> opened = new HashMap<>();
+        Map<UUID, UnlockedDomainKeys> opened = new HashMap<>();
         for (VersionedResource resource : state.resources(Resource.Type.DOMAIN_KEY)) {
             DomainKeyResource key = DomainKeyResource.of(resource.resource());
             try {
@@ -631,10 +633,10 @@ final class NodeRecovery {
                 state.resources(Resource.Type.REVOCATION).size());
     }
 
-    private RecoveryCertificates newKeys(ClusterState state) throws IOException {
+    private RecoveryCertIssuer newKeys(ClusterState state) throws IOException {
         Set<String> lost = new TreeSet<>(wish.lost());
         lost.add(self);
-        return new RecoveryCertificates(keys, state, wish.operator(), lost, clock);
+        return new RecoveryCertIssuer(keys, state, wish.operator(), lost, clock);
     }
 
     private StateRollForward amendment(LogTail tail) {

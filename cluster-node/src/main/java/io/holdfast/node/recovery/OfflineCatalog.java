@@ -2,9 +2,9 @@ package io.holdfast.node.recovery;
 
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
-import io.holdfast.catalog.CatalogMigration;
+import io.holdfast.catalog.CatalogDatabaseCopier;
 import io.holdfast.chunk.folder.StoreReader;
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.config.ConfigException;
@@ -63,7 +63,7 @@ final class OfflineCatalog implements AutoCloseable {
         int number = node.listen().catalog().orElseThrow();
         this.port = new ServerSocket();
         try {
-            port.bind(new InetSocketAddress(BindAddress.host(node.listen().host()), number));
+            port.bind(new InetSocketAddress(BindAddressChooser.host(node.listen().host()), number));
         } catch (IOException e) {
             port.close();
             throw new ApiException(
@@ -138,7 +138,7 @@ final class OfflineCatalog implements AutoCloseable {
                 setAside();
             }
             Map<String, Long> rows =
-                    CatalogMigration.move(
+                    CatalogDatabaseCopier.move(
                             CatalogLocation.database(node),
                             target,
                             findings::progress,

@@ -11,12 +11,12 @@ import io.holdfast.common.ErrorText;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.cli.RecoveryReport;
-import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.init.ClusterFolderLayout;
-import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.node.rehearsal.StandaloneSandbox;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.StateBackupFile;
@@ -81,7 +81,7 @@ final class RecoveryDryRun {
             if (keys.mbr().isOlderThan(now) && !keys.mbr().sites().equals(now.sites())) {
                 findings.problem(
                         "The cluster's nodes are "
-                                + MbrBoot.shown(now.others(""))
+                                + MbrNodeBootstrap.shown(now.others(""))
                                 + " now, and this MBR lists others. Keep a new copy of a node's mbr.json.");
             }
             findings.progress("Taking over in the sandbox");
@@ -121,7 +121,7 @@ final class RecoveryDryRun {
                                     new ApiException(
                                             ApiException.Kind.UNAVAILABLE,
                                             "None of "
-                                                    + MbrBoot.shown(nodes)
+                                                    + MbrNodeBootstrap.shown(nodes)
                                                     + " answers with the cluster state.",
                                             "Name a store with --store."));
             LogTail tail = others.record(newest);
@@ -141,7 +141,7 @@ final class RecoveryDryRun {
             var _ = NodeRecovery.domains(keys, lookup.state(), findings);
             Map<String, Long> listed = new TreeMap<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                for (Endpoint at : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+                for (Endpoint at : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
                     catalog(others, answers, at)
                             .ifPresent(status -> listed.put(at.toString(), status.pieces()));
                 }
@@ -177,7 +177,7 @@ final class RecoveryDryRun {
         findings.say(
                 NodeRecovery.summary("The cluster state of " + copy.written(), state),
                 NodeRecovery.counts(state));
-        Map<UUID, DomainSecret> domains = NodeRecovery.domains(keys, state, findings);
+        Map<UUID, UnlockedDomainKeys> domains = NodeRecovery.domains(keys, state, findings);
         StateRollForward amendment =
                 new StateRollForward(
                         copy.tail(), clock.instant(), UUID::randomUUID, findings::problem);
@@ -224,7 +224,7 @@ final class RecoveryDryRun {
         return amendment.tail();
     }
 
-    private Optional<Sample> open(CatalogRowBuilder.Found found, DomainSecret domain) {
+    private Optional<Sample> open(CatalogRowBuilder.Found found, UnlockedDomainKeys domain) {
         try {
             Reference root = found.header().recover(domain.recoveryKey().privateKey());
             opened++;

@@ -5,7 +5,7 @@ import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.replication.site.NodeDescription;
-import io.holdfast.replication.site.SiteClient;
+import io.holdfast.replication.site.SiteRpcClient;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -120,8 +120,9 @@ final class SurvivingNodeClient implements AutoCloseable {
                 .status();
     }
 
-    private SiteClient client(NodeAddress node) {
-        return new SiteClient(channels.channel(node.site(), PeerIdentity.NODE, node.id()), ANSWER);
+    private SiteRpcClient client(NodeAddress node) {
+        return new SiteRpcClient(
+                channels.channel(node.site(), PeerIdentity.NODE, node.id()), ANSWER);
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.holdfast.node.server;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogService;
 import io.holdfast.catalog.PiecePresenceCheck;
-import io.holdfast.common.BindAddress;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.state.StateQueries;
@@ -45,7 +45,7 @@ final class CatalogServer implements AutoCloseable {
     private final TlsMaterial tls;
     private final EpochGuard guard;
     private final PiecePresenceCheck gate;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final Consumer<String> fatal;
     private final CountDownLatch closed = new CountDownLatch(1);
     private @Nullable CatalogDatabase database;
@@ -57,7 +57,7 @@ final class CatalogServer implements AutoCloseable {
             TlsMaterial tls,
             EpochGuard guard,
             PiecePresenceCheck gate,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Consumer<String> fatal) {
         this.config = config;
         this.tls = tls;
@@ -148,7 +148,7 @@ final class CatalogServer implements AutoCloseable {
                         .alarms(alarms)
                         .listen(
                                 new InetSocketAddress(
-                                        BindAddress.host(config.listen().host()), port))
+                                        BindAddressChooser.host(config.listen().host()), port))
                         .service(
                                 new CatalogService(
                                         open, tls.identity().cluster(), guard, gate, alarms),

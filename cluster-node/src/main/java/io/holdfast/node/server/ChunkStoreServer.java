@@ -7,21 +7,21 @@ import io.holdfast.chunk.folder.BucketUploader;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
-import io.holdfast.common.BindAddress;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.rehearsal.RehearsalRunner;
 import io.holdfast.node.retention.RetentionService;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.stores.PoolMember;
+import io.holdfast.node.stores.PoolMemberRunner;
 import io.holdfast.node.stores.StateBackupWriter;
-import io.holdfast.node.stores.StorageFailovers;
+import io.holdfast.node.stores.StorageFailoverManager;
 import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.pool.PoolService;
@@ -105,7 +105,10 @@ final class ChunkStoreServer {
 
     /** What this node knows of its site, for the collector of its store (G4). */
     static GcService.Local here(
-            Epoch epoch, ClusterLog log, SiteController controller, RehearsalRunner rehearsals) {
+            Epoch epoch,
+            RaftClusterStateStore log,
+            SiteStateMachineDriver controller,
+            RehearsalRunner rehearsals) {
         if (controller == null || rehearsals == null) {
             return new GcService.Local(false, "BOOT", Set.of());
         }
@@ -125,11 +128,11 @@ final class ChunkStoreServer {
     ClientBudgets serveStorage(
             FolderChunkStore store,
             StoreVerifier verifier,
-            PoolMember member,
+            PoolMemberRunner member,
             TlsMaterial tls,
             EpochGuard guard,
             UUID cluster,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Function<Epoch, GcService.Local> here)
             throws IOException {
         Set<String> devices = Set.copyOf(config.devices());
@@ -180,24 +183,27 @@ final class ChunkStoreServer {
      */
     static PiecePresenceCheck gate(
             Optional<ChunkStore> store,
-            PeerClients peers,
-            ClusterLog log,
+            NodeRpcClients peers,
+            RaftClusterStateStore log,
             Site site,
-            Supplier<SiteController> controller) {
+            Supplier<SiteStateMachineDriver> controller) {
         PiecePresenceCheck durable = durableAt(store, peers, log, site);
         return header ->
                 durable.isDurable(header)
-                        || StorageFailovers.isLost(log.state(), header)
+                        || StorageFailoverManager.isLost(log.state(), header)
                         || RetentionService.isListedWithout(
                                 log.state(), header, site, role(controller.get()));
     }
 
-    private static String role(SiteController controller) {
+    private static String role(SiteStateMachineDriver controller) {
         return controller == null ? "BOOT" : controller.role();
     }
 
     private static PiecePresenceCheck durableAt(
-            Optional<ChunkStore> store, PeerClients peers, ClusterLog log, Site site) {
+            Optional<ChunkStore> store,
+            NodeRpcClients peers,
+            RaftClusterStateStore log,
+            Site site) {
         return header -> {
             // A store that has left its pool is given no more pieces.
             if (store.isPresent()
@@ -219,7 +225,7 @@ final class ChunkStoreServer {
 
     /** Keeps a copy of the cluster state in the store, where the node has one. @return what is wrong with that */
     Supplier<List<Fact>> copyRecord(
-            RaftHost raft, ClusterLog log, EpochGuard guard, RaftEventFanout events)
+            RaftHost raft, RaftClusterStateStore log, EpochGuard guard, RaftEventFanout events)
             throws IOException {
         if (!config.is(NodeConfig.STORAGE)) {
             return List::of;
@@ -237,7 +243,7 @@ final class ChunkStoreServer {
     }
 
     private InetSocketAddress address(int port) {
-        return new InetSocketAddress(BindAddress.host(config.listen().host()), port);
+        return new InetSocketAddress(BindAddressChooser.host(config.listen().host()), port);
     }
 
     private <T extends AutoCloseable> T own(T part) {

@@ -5,8 +5,8 @@ import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.audit.AuditPeers;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
@@ -19,8 +19,8 @@ import java.util.function.Function;
 /** The {@link AuditPeers} of a running node. */
 record NodeAuditPeers(
         String self,
-        ClusterLog log,
-        SiteController site,
+        RaftClusterStateStore log,
+        SiteStateMachineDriver site,
         PeerMonitor watch,
         Function<Endpoint, NodeApi> nodes)
         implements AuditPeers {

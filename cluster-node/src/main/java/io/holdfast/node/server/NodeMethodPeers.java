@@ -4,12 +4,12 @@ import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.methods.MethodService;
+import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.MbrFile;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.MasterBackupRecordFile;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
@@ -22,16 +22,16 @@ import java.util.stream.Stream;
 /** The rest of the cluster, as a running node's method repository needs it. */
 record NodeMethodPeers(
         NodeConfig config,
-        MbrFile mbr,
+        MasterBackupRecordFile mbr,
         PeerMonitor watch,
-        SiteController controller,
+        SiteStateMachineDriver controller,
         Function<Endpoint, NodeApi> nodes)
-        implements MethodService.Peers {
+        implements MethodPushService.Peers {
 
     /** The node's service, running, and asked before each job. */
-    MethodService start(ClusterLog log, PeerClients peers, JobRunner jobs) {
-        MethodService service =
-                new MethodService(
+    MethodPushService start(RaftClusterStateStore log, NodeRpcClients peers, JobRunner jobs) {
+        MethodPushService service =
+                new MethodPushService(
                         config, mbr.current(), log::state, peers, this, InstantSource.system());
         jobs.preparesWith(service);
         service.start(controller.tempo());

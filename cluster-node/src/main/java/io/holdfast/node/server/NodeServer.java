@@ -4,13 +4,13 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.PiecePresenceCheck;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.access.ApprovalClusterAccess;
 import io.holdfast.node.access.ApprovalGate;
-import io.holdfast.node.access.ApprovalStore;
 import io.holdfast.node.access.Authorizer;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.NodeApi;
@@ -26,14 +26,14 @@ import io.holdfast.node.console.accounts.ConsoleAuthenticator;
 import io.holdfast.node.history.HistoryService;
 import io.holdfast.node.history.HistoryWriter;
 import io.holdfast.node.jobs.BackupResumer;
-import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.GroupRestorer;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.rehearsal.RehearsalRunner;
 import io.holdfast.node.rest.JoinServer;
-import io.holdfast.node.rest.PortalSessions;
+import io.holdfast.node.rest.PortalSessionResolver;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.retention.ClockJumpDetector;
 import io.holdfast.node.retention.GcCoordinator;
@@ -45,47 +45,47 @@ import io.holdfast.node.service.DrStatusService;
 import io.holdfast.node.service.FileSearchService;
 import io.holdfast.node.service.GroupRestoreService;
 import io.holdfast.node.service.HealthCollector;
-import io.holdfast.node.service.InvitationService;
 import io.holdfast.node.service.JobSearch;
+import io.holdfast.node.service.JoinAdmissionService;
+import io.holdfast.node.service.NodeApiService;
 import io.holdfast.node.service.NodeMetrics;
-import io.holdfast.node.service.NodeService;
-import io.holdfast.node.service.OwnerHealthFacts;
+import io.holdfast.node.service.OwnerHealthCollector;
 import io.holdfast.node.service.PieceListService;
 import io.holdfast.node.service.SearchIndexScheduler;
 import io.holdfast.node.service.StatusService;
-import io.holdfast.node.service.WriteAckSource;
+import io.holdfast.node.service.WriteAckLogAdapter;
 import io.holdfast.node.signin.PortalSignInService;
 import io.holdfast.node.signin.SessionManager;
 import io.holdfast.node.site.AppliedStateListener;
-import io.holdfast.node.site.NodeSiteHandler;
+import io.holdfast.node.site.NodeSiteRpcHandler;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.PostRecoveryStart;
+import io.holdfast.node.site.PostRecoveryFailover;
 import io.holdfast.node.site.RaftGroupMonitor;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.site.SiteOperations;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.site.SiteSwitchService;
 import io.holdfast.node.site.SiteSwitchSteps;
 import io.holdfast.node.site.TopologyManager;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.MbrFile;
+import io.holdfast.node.state.MasterBackupRecordFile;
 import io.holdfast.node.state.MixedVersionGuard;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.node.stores.DiskSpaceMonitor;
 import io.holdfast.node.stores.PoolReconciler;
-import io.holdfast.node.stores.StoreReplication;
+import io.holdfast.node.stores.StoreReplicationService;
 import io.holdfast.node.view.ClusterEventLogger;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.node.view.MethodHealthChecks;
+import io.holdfast.replication.raft.PromotionEligibilityTracker;
 import io.holdfast.replication.raft.RaftHost;
-import io.holdfast.replication.raft.RaftListener;
-import io.holdfast.replication.raft.RaftLogEligibility;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftHostEventListener;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.site.HostHealthReport;
-import io.holdfast.replication.site.NodeStatus;
+import io.holdfast.replication.site.NodeSiteStatus;
 import io.holdfast.replication.site.SiteAckSender;
-import io.holdfast.replication.site.SiteService;
+import io.holdfast.replication.site.SiteRpcService;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -190,25 +190,27 @@ final class NodeServer implements AutoCloseable {
         revocations.current(false);
         tls.obey(revocations);
         UUID cluster = tls.identity().cluster();
-        AtomicReference<ClusterLog> logRef = new AtomicReference<>();
+        AtomicReference<RaftClusterStateStore> logRef = new AtomicReference<>();
         SecurityAlarmLog alarms =
                 new SecurityAlarmLog(
                         clock,
                         subject -> {
-                            ClusterLog known = logRef.get();
+                            RaftClusterStateStore known = logRef.get();
                             return known == null
                                     ? subject
                                     : StateQueries.in(known.state()).subject(subject);
                         });
         raised = alarms::alarms;
-        MbrFile mbrFile = own(MbrFile.open(config.mbr(), config.identity(), cluster));
-        PeerClients peers = own(new PeerClients(tls, guard::max, mbrFile::current, alarms, clock));
+        MasterBackupRecordFile mbrFile =
+                own(MasterBackupRecordFile.open(config.mbr(), config.identity(), cluster));
+        NodeRpcClients peers =
+                own(new NodeRpcClients(tls, guard::max, mbrFile::current, alarms, clock));
         ChannelCache siteChannels = own(new ChannelCache(tls, alarms));
 
         // Raft, and what listens to it.
         Path raftFolder = config.data().resolve("raft");
-        UUID incarnation = StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
-        RaftLogEligibility admission = RaftLogEligibility.of(raftFolder);
+        UUID incarnation = RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
+        PromotionEligibilityTracker admission = PromotionEligibilityTracker.of(raftFolder);
         AtomicReference<RaftHost> raftRef = new AtomicReference<>();
         PeerMonitor watch =
                 new PeerMonitor(
@@ -237,7 +239,7 @@ final class NodeServer implements AutoCloseable {
         RaftEventFanout events = new RaftEventFanout();
         events.to(new ClusterEventLogger(clock));
         events.to(
-                new RaftListener() {
+                new RaftHostEventListener() {
                     @Override
                     public void leaderReady(UUID lineage, long term) {
                         admission.admit();
@@ -257,14 +259,14 @@ final class NodeServer implements AutoCloseable {
                                 sender,
                                 events));
         raftRef.set(raft);
-        AtomicReference<SiteController> controllerRef = new AtomicReference<>();
-        ClusterLog log =
-                new ClusterLog(
+        AtomicReference<SiteStateMachineDriver> controllerRef = new AtomicReference<>();
+        RaftClusterStateStore log =
+                new RaftClusterStateStore(
                         raft,
                         role.lineage(),
                         guard::max,
                         seen -> {
-                            SiteController c = controllerRef.get();
+                            SiteStateMachineDriver c = controllerRef.get();
                             if (c != null) {
                                 c.higherEpochSeen(seen);
                             }
@@ -295,7 +297,7 @@ final class NodeServer implements AutoCloseable {
         storage.open(ownStore, raft, events, revocations);
         Optional<FolderChunkStore> folder = storage.folder();
         Optional<ChunkStore> store = folder.map(s -> s);
-        StoreReplication shipping = storage.ship(cluster);
+        StoreReplicationService shipping = storage.ship(cluster);
         AtomicReference<RehearsalRunner> rehearsalsRef = new AtomicReference<>();
         storage.serve(
                 shipping,
@@ -311,7 +313,7 @@ final class NodeServer implements AutoCloseable {
         // Jobs and sites.
         JobProgressTracker journal = new JobProgressTracker(config.data().resolve("job-logs"));
         JobRunner jobs = own(new JobRunner(log, peers, journal, alarms));
-        DrProtectionMarker marker = new DrProtectionMarker(log, peers);
+        DrProtectionRecorder marker = new DrProtectionRecorder(log, peers);
         marker.distrustsWhile(() -> shipping.isProtectionHurt(watch));
         CatalogReplicator pump = new CatalogReplicator(log::state, peers, CatalogReplicator.SWEEP);
         JobScheduler scheduler = new JobScheduler(log::state, clock);
@@ -326,8 +328,8 @@ final class NodeServer implements AutoCloseable {
         AlertService alerts = new AlertService(config, tls.key(), log, watch, clock);
         Supplier<HostHealthReport> machine =
                 () -> machine(clock.instant(), disks, storage, alerts, certificatesRef.get());
-        NodeSiteHandler handler =
-                new NodeSiteHandler(
+        NodeSiteRpcHandler handler =
+                new NodeSiteRpcHandler(
                         raft,
                         guard,
                         sender,
@@ -342,9 +344,9 @@ final class NodeServer implements AutoCloseable {
                         actions,
                         log,
                         peers);
-        LeaderServices services =
+        LeaderBackgroundTasks services =
                 own(
-                        new LeaderServices(
+                        new LeaderBackgroundTasks(
                                 config.node(),
                                 site,
                                 raft,
@@ -374,8 +376,8 @@ final class NodeServer implements AutoCloseable {
                         clock);
         services.collects(gc::round);
         services.keepsPools(PoolReconciler.byGrid(log, peers)::round);
-        SiteOperations operations =
-                new SiteOperations(
+        SiteSwitchService operations =
+                new SiteSwitchService(
                         config.node(),
                         config.listen().host(),
                         site,
@@ -384,9 +386,9 @@ final class NodeServer implements AutoCloseable {
                         actions,
                         services,
                         mbrFile::current);
-        SiteController controller =
+        SiteStateMachineDriver controller =
                 own(
-                        new SiteController(
+                        new SiteStateMachineDriver(
                                 files.machineConfig(mbrFile.current()),
                                 cluster,
                                 config.roleFile(),
@@ -401,7 +403,8 @@ final class NodeServer implements AutoCloseable {
         handler.bind(controller);
         WriteAckWaiter acks =
                 new WriteAckWaiter(
-                        new WriteAckSource(log, controller, clock), config.replication().degrade());
+                        new WriteAckLogAdapter(log, controller, clock),
+                        config.replication().degrade());
         services.overdueWhile(acks::isOverdue);
         var pool = TlsIdentity.pool(tls);
         Function<Endpoint, NodeApi> nodes =
@@ -416,7 +419,7 @@ final class NodeServer implements AutoCloseable {
                         new NodeAuditPeers(config.node(), log, controller, watch, nodes),
                         clock);
         AgentLivenessMonitor agents = own(AgentLivenessMonitor.start(site, log::state, clock));
-        NodeConsole console = new NodeConsole(config);
+        WebConsoleLauncher console = new WebConsoleLauncher(config);
         NodeMethodPeers around = new NodeMethodPeers(config, mbrFile, watch, controller, nodes);
         var methods = own(around.start(log, peers, jobs));
         HealthCollector collector =
@@ -436,7 +439,8 @@ final class NodeServer implements AutoCloseable {
                                                 gc.facts().stream(),
                                                 ApprovalGate.facts(
                                                         log.state(), revocations, clock.instant()),
-                                                OwnerHealthFacts.of(log.state(), clock.instant()),
+                                                OwnerHealthCollector.of(
+                                                        log.state(), clock.instant()),
                                                 sync.facts(),
                                                 agents.facts(),
                                                 console.facts(),
@@ -498,8 +502,8 @@ final class NodeServer implements AutoCloseable {
         TopologyManager roster = new TopologyManager(raft, log, watch, controller::state);
         services.removesSites(roster::finishRemoval);
 
-        NodeService api =
-                new NodeService(
+        NodeApiService api =
+                new NodeApiService(
                         config.node(),
                         log,
                         controller,
@@ -552,11 +556,11 @@ final class NodeServer implements AutoCloseable {
                         .alarms(alarms)
                         .listen(address(config.listen().site()))
                         .service(
-                                new SiteService(handler, incarnation, alarms),
+                                new SiteRpcService(handler, incarnation, alarms),
                                 Set.of(PeerIdentity.NODE))
                         .start());
         controller.start(role);
-        own(PostRecoveryStart.begin(config.data(), controller, watch));
+        own(PostRecoveryFailover.begin(config.data(), controller, watch));
         mbrFile.whenWritten(
                 next -> controller.post(new SiteEvent.SitesChanged(files.machineConfig(next))));
         group.start(controller.tempo());
@@ -588,7 +592,7 @@ final class NodeServer implements AutoCloseable {
                         clock));
         parts.add(new JobSearch(log::state, api, journal, marker, clock));
         parts.add(methods);
-        ApprovalStore registrar = ApprovalStore.of(log, api.serving());
+        ApprovalClusterAccess registrar = ApprovalClusterAccess.of(log, api.serving());
         NodeApi whole = Apis.of(parts.toArray());
         ApprovalGate eyes =
                 new ApprovalGate(config.node(), whole, registrar, revocations, audit, clock);
@@ -596,19 +600,19 @@ final class NodeServer implements AutoCloseable {
                 AuditInterceptor.around(
                         Authorizer.before(eyes.api(), log::state, clock), audit, log::state);
         if (site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE))) {
-            own(RestServer.start(config, tls, gated, alarms, audit, PortalSessions.NONE));
+            own(RestServer.start(config, tls, gated, alarms, audit, PortalSessionResolver.NONE));
         } else {
             SessionManager open = own(new SessionManager(config, tls, people, clock));
-            PortalSessions portals =
+            PortalSessionResolver portals =
                     new PortalSignInService(
-                            open, audit, whole, owners.feed, NodeConsole.ownRest(config));
+                            open, audit, whole, owners.feed, WebConsoleLauncher.ownRest(config));
             own(RestServer.start(config, tls, gated, alarms, audit, portals));
             own(
                     JoinServer.open(
                             config,
                             tls,
                             new AuditedJoinHandler(
-                                    InvitationService.of(config, tls, api, alarms, clock),
+                                    JoinAdmissionService.of(config, tls, api, alarms, clock),
                                     audit,
                                     log::state)));
             own(console)
@@ -624,11 +628,12 @@ final class NodeServer implements AutoCloseable {
     }
 
     private InetSocketAddress address(int port) {
-        return new InetSocketAddress(BindAddress.host(config.listen().host()), port);
+        return new InetSocketAddress(BindAddressChooser.host(config.listen().host()), port);
     }
 
     /** The leader of a lineage, when it is another node: whom this member acknowledges to. */
-    private Optional<NodeAddress> leaderElsewhere(RaftHost raft, MbrFile mbrFile, UUID lineage) {
+    private Optional<NodeAddress> leaderElsewhere(
+            RaftHost raft, MasterBackupRecordFile mbrFile, UUID lineage) {
         if (raft == null) {
             return Optional.empty();
         }
@@ -642,14 +647,14 @@ final class NodeServer implements AutoCloseable {
         return raised.get();
     }
 
-    private static NodeStatus status(
+    private static NodeSiteStatus status(
             Site site,
-            ClusterLog log,
+            RaftClusterStateStore log,
             PeerMonitor watch,
-            SiteController controller,
-            StoreReplication shipping,
+            SiteStateMachineDriver controller,
+            StoreReplicationService shipping,
             HostHealthReport machine) {
-        return new NodeStatus(
+        return new NodeSiteStatus(
                 site,
                 controller == null ? "BOOT" : controller.role(),
                 Optional.of(log.lineage()),

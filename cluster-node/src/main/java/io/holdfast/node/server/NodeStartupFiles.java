@@ -1,14 +1,14 @@
 package io.holdfast.node.server;
 
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.FailoverProfile;
-import io.holdfast.modeswitch.SiteConfig;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.service.CertificateManager;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -48,7 +48,7 @@ final class NodeStartupFiles {
     /** The durable role. A data folder that is closed or not mounted is not lost, and must not be readmitted. */
     SiteRoleFile role() throws IOException, ConfigException {
         Path data = config.data();
-        Optional<String> denied = FileAccessCheck.denied(data);
+        Optional<String> denied = UnreadableFileExplainer.denied(data);
         if (denied.isPresent()) {
             throw new ConfigException(
                     denied.get() + "\nNothing is lost: correct the owner, and restart the node.");
@@ -95,7 +95,7 @@ final class NodeStartupFiles {
                 base.freeSpaceMinBytes());
     }
 
-    SiteConfig machineConfig(Mbr mbr) {
+    SiteStateMachineConfig machineConfig(Mbr mbr) {
         boolean witness = config.site() == Site.WITNESS;
         if (mbr.siteOf(config.node()).filter(config.site()::equals).isEmpty()) {
             throw new FormatException(
@@ -104,14 +104,14 @@ final class NodeStartupFiles {
                     0,
                     "one that the MBR lists at site " + config.site().word());
         }
-        return new SiteConfig(
+        return new SiteStateMachineConfig(
                 config.site(),
                 config.node(),
                 ids(mbr, witness ? Site.LOCAL : config.site()),
                 ids(mbr, witness ? Site.DR : config.site().peer()),
                 config.replication().degrade().toMillis(),
                 Math.max(1, config.replication().stable().toMillis()),
-                SiteConfig.ATTEMPT_MILLIS,
+                SiteStateMachineConfig.ATTEMPT_MILLIS,
                 mbr.nodes(Site.WITNESS).stream()
                         .findFirst()
                         .map(w -> FailoverProfile.p3(w.id()))
@@ -138,7 +138,7 @@ final class NodeStartupFiles {
             TlsMaterial tls,
             Optional<TlsMaterial> storageTls,
             RevocationList revocations,
-            ClusterLog log,
+            RaftClusterStateStore log,
             Supplier<String> role,
             InstantSource clock)
             throws IOException {

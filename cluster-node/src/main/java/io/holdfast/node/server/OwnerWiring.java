@@ -5,12 +5,12 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.history.PortalJobFeed;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.SealingKey;
-import io.holdfast.node.service.NodeService;
+import io.holdfast.node.service.NodeApiService;
 import io.holdfast.node.service.OwnerNotifier;
 import io.holdfast.node.service.OwnerService;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
@@ -40,10 +40,10 @@ final class OwnerWiring implements AutoCloseable {
     OwnerWiring(
             NodeConfig config,
             TlsMaterial tls,
-            NodeService node,
-            ClusterLog log,
-            PeerClients peers,
-            SiteController controller,
+            NodeApiService node,
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
+            SiteStateMachineDriver controller,
             InstantSource clock)
             throws IOException {
         // A witness has no key of the cluster, serves no portal, and never leads.
@@ -72,7 +72,7 @@ final class OwnerWiring implements AutoCloseable {
         }
     }
 
-    private static void check(OwnerService owners, SiteController controller) {
+    private static void check(OwnerService owners, SiteStateMachineDriver controller) {
         while (!Thread.currentThread().isInterrupted()) {
             try {
                 controller.tempo().rest(BUSY, CALM);
@@ -87,7 +87,7 @@ final class OwnerWiring implements AutoCloseable {
         }
     }
 
-    private static void send(OwnerNotifier post, SiteController controller) {
+    private static void send(OwnerNotifier post, SiteStateMachineDriver controller) {
         while (!Thread.currentThread().isInterrupted()) {
             try {
                 controller.tempo().rest(BUSY, CALM);

@@ -1,6 +1,6 @@
 package io.holdfast.node.server;
 
-import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateChangeEvent;
 import java.util.LinkedHashSet;
@@ -9,15 +9,15 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Forwards Raft events to components that are created after Raft has started. */
-final class RaftEventFanout implements RaftListener {
-    private final Set<RaftListener> targets =
+final class RaftEventFanout implements RaftHostEventListener {
+    private final Set<RaftHostEventListener> targets =
             java.util.Collections.synchronizedSet(new LinkedHashSet<>());
 
-    void to(RaftListener target) {
+    void to(RaftHostEventListener target) {
         targets.add(target);
     }
 
-    private List<RaftListener> all() {
+    private List<RaftHostEventListener> all() {
         synchronized (targets) {
             return List.copyOf(targets);
         }

@@ -1,19 +1,19 @@
 package io.holdfast.node.server;
 
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.state.CatalogResponses;
-import io.holdfast.node.state.ClusterLog;
 import io.holdfast.node.state.IdleBackoff;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.DiskSpaceMonitor;
-import io.holdfast.node.stores.PoolMember;
+import io.holdfast.node.stores.PoolMemberRunner;
 import io.holdfast.node.stores.StoreRepairService;
-import io.holdfast.node.stores.StoreReplication;
+import io.holdfast.node.stores.StoreReplicationService;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.site.HostHealthReport;
@@ -40,10 +40,10 @@ final class StorageWiring {
     private final NodeConfig config;
     private final Consumer<AutoCloseable> started;
     private final ChunkStoreServer data;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final EpochGuard guard;
     private final Supplier<Mbr> mbr;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final InstantSource clock;
 
     private Optional<FolderChunkStore> folder = Optional.empty();
@@ -57,10 +57,10 @@ final class StorageWiring {
     StorageWiring(
             NodeConfig config,
             Consumer<AutoCloseable> started,
-            ClusterLog log,
+            RaftClusterStateStore log,
             EpochGuard guard,
             Supplier<Mbr> mbr,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             InstantSource clock) {
         this.config = config;
         this.started = started;
@@ -88,9 +88,9 @@ final class StorageWiring {
     }
 
     /** What ships it to the other site; not started. */
-    StoreReplication ship(UUID cluster) {
+    StoreReplicationService ship(UUID cluster) {
         return own(
-                new StoreReplication(
+                new StoreReplicationService(
                         config.site(),
                         folder.map(store -> store),
                         folder.map(_ -> served()),
@@ -106,15 +106,18 @@ final class StorageWiring {
     }
 
     /** Lets agents, nodes and other storages come. */
-    void serve(StoreReplication shipping, PeerClients peers, Function<Epoch, GcService.Local> here)
+    void serve(
+            StoreReplicationService shipping,
+            NodeRpcClients peers,
+            Function<Epoch, GcService.Local> here)
             throws IOException {
         if (folder.isEmpty()) {
             return;
         }
         TlsMaterial identity = tls.orElseThrow();
-        PoolMember pooled =
+        PoolMemberRunner pooled =
                 own(
-                        new PoolMember(
+                        new PoolMemberRunner(
                                 folder.get(),
                                 served(),
                                 config.site(),

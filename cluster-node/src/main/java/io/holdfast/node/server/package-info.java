@@ -1,7 +1,7 @@
 /**
  * Assembles, starts and stops the components of a running node.
  *
- * <p>Start at {@code NodeServer}, which creates them in dependency order. {@code LeaderServices} runs the tasks of the active
+ * <p>Start at {@code NodeServer}, which creates them in dependency order. {@code LeaderBackgroundTasks} runs the tasks of the active
  * site's leader. {@code LayeringTest} enforces the package order in docs/internals.md.
  */
 @NullMarked

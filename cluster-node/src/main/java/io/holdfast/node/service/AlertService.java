@@ -9,8 +9,8 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
@@ -41,7 +41,7 @@ public final class AlertService implements AutoCloseable {
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final String self;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final PeerMonitor watch;
     private final AlertDispatcher dispatcher;
 
@@ -49,7 +49,7 @@ public final class AlertService implements AutoCloseable {
     public AlertService(
             NodeConfig config,
             PrivateKey key,
-            ClusterLog log,
+            RaftClusterStateStore log,
             PeerMonitor watch,
             InstantSource clock) {
         this.self = config.node();
@@ -60,7 +60,7 @@ public final class AlertService implements AutoCloseable {
     }
 
     /** Begins to look. */
-    public void start(SiteController controller, HealthCollector collector) {
+    public void start(SiteStateMachineDriver controller, HealthCollector collector) {
         threads.execute(() -> {
             long began = System.nanoTime();
             while (!threads.isShutdown()) {
@@ -82,7 +82,7 @@ public final class AlertService implements AutoCloseable {
         });
     }
 
-    private HealthSnapshot sight(SiteController controller, HealthCollector collector) {
+    private HealthSnapshot sight(SiteStateMachineDriver controller, HealthCollector collector) {
         boolean led = controller.serves();
         ClusterState state = log.state();
         List<Need> needs = collector.needsWithOwnAlarms();

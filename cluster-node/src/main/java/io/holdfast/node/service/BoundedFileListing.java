@@ -2,11 +2,11 @@ package io.holdfast.node.service;
 
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Bytes;
-import io.holdfast.agent.files.ListJob;
 import io.holdfast.agent.files.PathBytes;
+import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.node.api.EntryView;
-import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,8 +42,8 @@ final class BoundedFileListing {
         long chars = 0;
         while (found.hasNext()) {
             ListEntry said = found.next();
-            if (said.getType().equals(ListJob.CLOSED)) {
-                entries.add(EntryView.closed(AgentReportLimits.count(said.getSize())));
+            if (said.getType().equals(PieceListingJob.CLOSED)) {
+                entries.add(EntryView.closed(AgentReportTruncator.count(said.getSize())));
                 break;
             }
             EntryView next = entry(said, mostAbove);

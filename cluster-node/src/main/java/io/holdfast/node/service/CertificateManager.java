@@ -15,10 +15,10 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.init.AgentPublicKey;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
-import io.holdfast.node.jobs.AgentReportLimits;
-import io.holdfast.node.jobs.DomainMoveDelivery;
+import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.DedupDomainMoveSender;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.site.HostHealthReport;
@@ -33,7 +33,7 @@ import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
-import io.holdfast.transport.pki.CertificateChains;
+import io.holdfast.transport.pki.CertificateChainParser;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.IssuerIdentity;
@@ -312,7 +312,7 @@ public final class CertificateManager implements AutoCloseable {
         try {
             next = ask(client);
         } catch (StatusRuntimeException e) {
-            next = silent(last, String.valueOf(AgentReportLimits.refusal(e).getMessage()));
+            next = silent(last, String.valueOf(AgentReportTruncator.refusal(e).getMessage()));
         } catch (ApiException e) {
             next = silent(last, String.valueOf(e.getMessage()));
         } catch (CertificateException | FormatException e) {
@@ -357,7 +357,7 @@ public final class CertificateManager implements AutoCloseable {
         try {
             var agent =
                     CertificatesGrpc.newBlockingStub(channel)
-                            .withMaxInboundMessageSize(CertificateChains.MAX_ANSWER)
+                            .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
                             .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
             String told = revocations.digest();
             TellReply reply = agent.tell(TellRequest.getDefaultInstance());
@@ -365,24 +365,25 @@ public final class CertificateManager implements AutoCloseable {
             if (!reply.getRevocationsDigest().equals(told)) {
                 more.addAllRevocations(revocations.texts());
             }
-            if (isDue(CertificateChains.read(reply.getChainList()))) {
+            if (isDue(CertificateChainParser.read(reply.getChainList()))) {
                 for (X509Certificate c :
                         issuer.orElseThrow().issue(client, keySite(client), revocations)) {
                     more.addChain(ByteString.copyFrom(c.getEncoded()));
                 }
             }
             Optional<DomainMove> move =
-                    DomainMoveDelivery.of(StateQueries.in(record.get()), client);
+                    DedupDomainMoveSender.of(StateQueries.in(record.get()), client);
             move.ifPresent(more::setMove);
             if (!more.build().equals(TellRequest.getDefaultInstance())) {
                 reply = agent.tell(more.build());
             }
-            List<X509Certificate> shown = CertificateChains.read(reply.getChainList());
+            List<X509Certificate> shown = CertificateChainParser.read(reply.getChainList());
             boolean good = isOf(client, shown);
             TellReply answer = reply;
             String notMoved =
                     move.flatMap(m ->
-                                    DomainMoveDelivery.failure(client, keySite(client), m, answer))
+                                    DedupDomainMoveSender.failure(
+                                            client, keySite(client), m, answer))
                             .map(e -> e.getMessage() + ". " + e.next())
                             .orElse(null);
             return new Seen(
@@ -587,7 +588,7 @@ public final class CertificateManager implements AutoCloseable {
     private boolean isRevoked(String subject, Instant until) {
         return revocations
                 .until(subject)
-                .filter(r -> !until.minus(ClusterInit.MEMBER_VALIDITY).isAfter(r))
+                .filter(r -> !until.minus(ClusterFolderCreator.MEMBER_VALIDITY).isAfter(r))
                 .isPresent();
     }
 

@@ -1,12 +1,12 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.jobs.ClientUploadQuota;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -74,7 +74,7 @@ public final class DestructiveChanges {
      * @throws ApiException USAGE when one cannot be read, or is written twice
      */
     public static DestructiveChanges of(ClusterState now, Requests.Changes changes) {
-        ChangeImpact.DryRun trial = new ChangeImpact.DryRun(now, SOME_DAY);
+        ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, SOME_DAY);
         List<ForecastView.Refusal> refused = new ArrayList<>();
         Set<UUID> written = new HashSet<>();
         List<ClusterState> between = new ArrayList<>();
@@ -146,10 +146,12 @@ public final class DestructiveChanges {
                         kinds.computeIfAbsent(found.getKey(), _ -> new ArrayList<>())
                                 .add(found.getValue()));
 
-        kinds.put("Backed up no more", ChangeImpact.stopped(before, after));
-        kinds.put("In no new backup", ChangeImpact.dropped(before, after));
-        kinds.put("Nothing at DR would stand for", ChangeImpact.unreachable(before, after));
-        kinds.put("Locked, and nobody can take that back", ChangeImpact.locked(before, after));
+        kinds.put("Backed up no more", ChangeImpactAnalyzer.stopped(before, after));
+        kinds.put("In no new backup", ChangeImpactAnalyzer.dropped(before, after));
+        kinds.put("Nothing at DR would stand for", ChangeImpactAnalyzer.unreachable(before, after));
+        kinds.put(
+                "Locked, and nobody can take that back",
+                ChangeImpactAnalyzer.locked(before, after));
         kinds.put("People may no longer be told by alert", changed(Resource.Type.ALERT));
         kinds.put("Backups may no longer be opened with key", changed(Resource.Type.DOMAIN_KEY));
         kinds.put("Other programs may run as root on clients, by", signed());
@@ -159,7 +161,7 @@ public final class DestructiveChanges {
                 lines.add(what + ": " + some(names) + ".");
             }
         });
-        lines.addAll(ProtectionDowngrades.of(before, after));
+        lines.addAll(ProtectionDowngradeFinder.of(before, after));
         return lines;
     }
 
@@ -208,7 +210,9 @@ public final class DestructiveChanges {
         Resource from = resource(before, was);
         Resource to = resource(after, now);
         boolean moves = !was.view().domainKey().equals(now.view().domainKey());
-        if (!ClientSecrets.fields(to).entrySet().containsAll(ClientSecrets.fields(from).entrySet())
+        if (!EscrowedClientSecrets.fields(to)
+                        .entrySet()
+                        .containsAll(EscrowedClientSecrets.fields(from).entrySet())
                 || !DedupDomainMoveFields.former(to).containsAll(DedupDomainMoveFields.former(from))
                 || (moves && !DedupDomainMoveFields.hasLeft(to, before.key(was).domain()))) {
             found.add("The record would lose keys of");
@@ -293,9 +297,9 @@ public final class DestructiveChanges {
     private static boolean says(Resource was, Resource now) {
         return was.equals(now)
                 || was.type() == now.type()
-                        && AttestedStatement.of(was)
+                        && SignedAdminStatement.of(was)
                                 .statement()
-                                .equals(AttestedStatement.of(now).statement());
+                                .equals(SignedAdminStatement.of(now).statement());
     }
 
     private List<String> changed(Resource.Type type) {

@@ -6,10 +6,10 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.FailoverOutlook;
+import io.holdfast.node.view.SiteSwitchViews;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.ReplicationStatus;
@@ -28,16 +28,16 @@ import java.util.function.Supplier;
 public final class DrStatusService implements DisasterApi {
     private final String self;
     private final Site site;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final PeerMonitor watch;
-    private final SiteController controller;
+    private final SiteStateMachineDriver controller;
     private final Supplier<Mbr> mbr;
     private final InstantSource clock;
 
     public DrStatusService(
-            ClusterLog log,
+            RaftClusterStateStore log,
             PeerMonitor watch,
-            SiteController controller,
+            SiteStateMachineDriver controller,
             Supplier<Mbr> mbr,
             InstantSource clock) {
         this.self = controller.state().config().self();
@@ -74,7 +74,7 @@ public final class DrStatusService implements DisasterApi {
                 state.isSeeded(),
                 side(state, active),
                 side(state, active.peer()),
-                FailoverOutlook.change(state.epochs(), active).orElse(null),
+                SiteSwitchViews.change(state.epochs(), active).orElse(null),
                 state.isSeeded()
                         && state.epoch().equals(epoch)
                         && state.repl().mode() == ReplicationStatus.Mode.SYNC,
@@ -93,7 +93,7 @@ public final class DrStatusService implements DisasterApi {
                 mbr.get().nodes(which).stream().map(node -> node(node, seen)).toList(),
                 which == site ? null : watch.silentSince(which).map(Moment::of).orElse(null),
                 which == site || seen.stream().anyMatch(s -> s.atMicros() > 0),
-                FailoverOutlook.contacts(state, which));
+                SiteSwitchViews.contacts(state, which));
     }
 
     private StandingView.Node node(NodeAddress node, List<PeerMonitor.PeerStatus> seen) {
@@ -122,6 +122,6 @@ public final class DrStatusService implements DisasterApi {
                     "Node " + self + " has not received the cluster state yet",
                     "Ask another node, or try again; see: holdfast status");
         }
-        return FailoverOutlook.of(state, controller.epoch().site().peer());
+        return SiteSwitchViews.of(state, controller.epoch().site().peer());
     }
 }

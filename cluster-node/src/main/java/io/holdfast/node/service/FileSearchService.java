@@ -15,14 +15,14 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
-import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.CatalogResponses;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
@@ -72,11 +72,11 @@ public final class FileSearchService implements FindApi {
     private final Semaphore calls = new Semaphore(32, true);
 
     private final LeaderRouter router;
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
 
     /** A part of the node's API. */
-    public FileSearchService(LeaderRouter router, ClusterLog log, PeerClients peers) {
+    public FileSearchService(LeaderRouter router, RaftClusterStateStore log, NodeRpcClients peers) {
         this.router = router;
         this.log = log;
         this.peers = peers;
@@ -148,7 +148,7 @@ public final class FileSearchService implements FindApi {
                     e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
                             ? "Its agent cannot search yet. Install the newest version"
                             : lookup.readable(
-                                    String.valueOf(AgentReportLimits.refusal(e).getMessage())));
+                                    String.valueOf(AgentReportTruncator.refusal(e).getMessage())));
         } catch (RuntimeException e) {
             found.gap(
                     name,
@@ -289,7 +289,7 @@ public final class FileSearchService implements FindApi {
                 untilMicros == Long.MAX_VALUE ? own : own.between(Long.MIN_VALUE, untilMicros + 1);
         CatalogResponses<CatalogPiece> asked =
                 CatalogResponses.ask(
-                        PeerClients.catalogsAt(lookup, lookup.state().epoch().site()),
+                        NodeRpcClients.catalogsAt(lookup, lookup.state().epoch().site()),
                         server -> peers.catalog(server).newest(filter, 2 * JobTickets.MAX_PIECES));
         asked.silent()
                 .keySet()
@@ -300,7 +300,7 @@ public final class FileSearchService implements FindApi {
                                         + " does not answer: what it lists was not searched"));
         return asked.found().stream()
                 .map(CatalogPiece::row)
-                .filter(row -> !ApiViews.isGone(lookup.state(), row.record()))
+                .filter(row -> !ApiViewFactory.isGone(lookup.state(), row.record()))
                 .sorted(
                         Comparator.comparingLong(
                                         (CatalogRow row) -> row.record().backupTimeMicros())

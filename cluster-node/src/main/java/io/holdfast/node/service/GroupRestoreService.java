@@ -4,10 +4,10 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.jobs.GroupRestoreJob;
 import io.holdfast.node.jobs.GroupRestorePlanner;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.jobs.GroupRestoreRecord;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
@@ -23,13 +23,16 @@ public final class GroupRestoreService implements GroupRestoreApi {
     private static final int TRIES = 3;
 
     private final LeaderRouter router;
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
     private final InstantSource clock;
 
     /** A part of the node's API. */
     public GroupRestoreService(
-            LeaderRouter router, ClusterLog log, PeerClients peers, InstantSource clock) {
+            LeaderRouter router,
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
+            InstantSource clock) {
         this.router = router;
         this.log = log;
         this.peers = peers;
@@ -44,7 +47,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
     }
 
     private synchronized GroupRestore prepare(GroupPlan plan) {
-        Optional<GroupRestoreJob> known = GroupRestoreJob.find(log.state(), plan.id());
+        Optional<GroupRestoreRecord> known = GroupRestoreRecord.find(log.state(), plan.id());
         known.ifPresent(GroupRestoreService::requireOwn);
         // A job that is whole stays as it is: a second person may be reading it.
         if (known.filter(job -> job.isWhole(log.state()) || job.state() != GroupState.PREPARED)
@@ -69,7 +72,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
         return Caller.current().orElseThrow().id();
     }
 
-    private static void requireOwn(GroupRestoreJob job) {
+    private static void requireOwn(GroupRestoreRecord job) {
         if (!job.terms().by().equals(caller())) {
             throw ApiException.forbidden(
                     "Refused: group restore " + job.id() + " belongs to " + job.terms().by(),
@@ -84,7 +87,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
     }
 
     private synchronized GroupRestore start(UUID id) {
-        GroupRestoreJob job = job(id);
+        GroupRestoreRecord job = job(id);
         requireOwn(job);
         if (!job.isWhole(log.state())
                 || job.state() == GroupState.CANCELLING
@@ -109,7 +112,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     private synchronized GroupRestore cancel(UUID id) {
         for (int tries = 1; ; tries++) {
-            GroupRestoreJob job = job(id);
+            GroupRestoreRecord job = job(id);
             if (job.state() != GroupState.PREPARED && job.state() != GroupState.RUNNING) {
                 return job.view(log.state(), false);
             }
@@ -127,7 +130,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
     @Override
     public List<GroupRestore> groupRestores() {
         ClusterState state = log.state();
-        return GroupRestoreJob.all(state).stream().map(job -> job.view(state, false)).toList();
+        return GroupRestoreRecord.all(state).stream().map(job -> job.view(state, false)).toList();
     }
 
     @Override
@@ -136,12 +139,12 @@ public final class GroupRestoreService implements GroupRestoreApi {
         return job(state, id).view(state, true);
     }
 
-    private GroupRestoreJob job(UUID id) {
+    private GroupRestoreRecord job(UUID id) {
         return job(log.state(), id);
     }
 
-    private static GroupRestoreJob job(ClusterState state, UUID id) {
-        return GroupRestoreJob.find(state, id)
+    private static GroupRestoreRecord job(ClusterState state, UUID id) {
+        return GroupRestoreRecord.find(state, id)
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,

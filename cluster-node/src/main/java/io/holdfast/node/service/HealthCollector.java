@@ -8,12 +8,12 @@ import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
-import io.holdfast.node.stores.StoreReplication;
-import io.holdfast.node.view.ClientHealthCache;
+import io.holdfast.node.stores.StoreReplicationService;
+import io.holdfast.node.view.BackupFreshnessCache;
 import io.holdfast.node.view.GroupRestoreHealthChecks;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.node.view.HealthChecks.Fact;
@@ -47,12 +47,12 @@ import java.util.stream.Stream;
 public final class HealthCollector {
     private final String self;
     private final Site site;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final PeerMonitor watch;
-    private final StoreReplication shipping;
+    private final StoreReplicationService shipping;
     private final WriteAckWaiter acks;
     private final Supplier<Mbr> mbr;
-    private final SiteController controller;
+    private final SiteStateMachineDriver controller;
     private final Supplier<HostHealthReport> machine;
     private final Supplier<List<Fact>> others;
     private final SecurityAlarmLog alarms;
@@ -65,12 +65,12 @@ public final class HealthCollector {
     public HealthCollector(
             String self,
             Site site,
-            ClusterLog log,
+            RaftClusterStateStore log,
             PeerMonitor watch,
-            StoreReplication shipping,
+            StoreReplicationService shipping,
             WriteAckWaiter acks,
             Supplier<Mbr> mbr,
-            SiteController controller,
+            SiteStateMachineDriver controller,
             Supplier<HostHealthReport> machine,
             Supplier<List<Fact>> others,
             SecurityAlarmLog alarms,
@@ -127,7 +127,7 @@ public final class HealthCollector {
                 .forEach(facts::add);
         machines(facts, state);
         StateQueries lookup = StateQueries.in(state);
-        facts.addAll(ClientHealthCache.of(lookup, clock.instant()));
+        facts.addAll(BackupFreshnessCache.of(lookup, clock.instant()));
         facts.addAll(GroupRestoreHealthChecks.facts(state, now));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> devices(lookup));
         raised.forEach(a ->
@@ -257,7 +257,7 @@ public final class HealthCollector {
         List<HostHealthReport> all = new ArrayList<>(List.of(own));
         watch.all().forEach(seen -> seen.description().ifPresent(said -> all.add(said.machine())));
         return SpaceHealthChecks.senders(
-                state, all, StoreReplication.revokedLately(state, clock.instant()));
+                state, all, StoreReplicationService.revokedLately(state, clock.instant()));
     }
 
     private static Fact flooded(String node, Flood flood, ClusterState state) {

@@ -5,7 +5,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.history.HistoryService;
 import io.holdfast.node.history.JobQueries;
-import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
 /** Searches the jobs in the local cluster state; only their progress is fetched from the leader. Thread-safe. */
 public final class JobSearch implements JobSearchApi {
     private final Supplier<ClusterState> record;
-    private final NodeService node;
+    private final NodeApiService node;
     private final JobProgressTracker journal;
-    private final DrProtectionMarker marker;
+    private final DrProtectionRecorder marker;
     private final InstantSource clock;
 
     /** Of one node. */
     public JobSearch(
             Supplier<ClusterState> record,
-            NodeService node,
+            NodeApiService node,
             JobProgressTracker journal,
-            DrProtectionMarker marker,
+            DrProtectionRecorder marker,
             InstantSource clock) {
         this.record = record;
         this.node = node;

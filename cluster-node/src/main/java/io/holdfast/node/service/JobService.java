@@ -5,17 +5,17 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.OutputIdentifierCheck;
-import io.holdfast.node.jobs.OwnerCopyRestores;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.jobs.OwnerRestoreParams;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.state.WriteAckWaiter;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -53,10 +53,10 @@ final class JobService {
     private static final Duration AGENT_SETUP = Duration.ofMinutes(2);
 
     private final Supplier<StateQueries> lookup;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final JobRunner jobs;
     private final JobProgressTracker journal;
-    private final DrProtectionMarker marker;
+    private final DrProtectionRecorder marker;
     private final WriteAckWaiter acks;
     private final PieceService pieces;
     private final InstantSource clock;
@@ -65,10 +65,10 @@ final class JobService {
     /** @param lookup the cluster state; throws while this node has none */
     JobService(
             Supplier<StateQueries> lookup,
-            ClusterLog log,
+            RaftClusterStateStore log,
             JobRunner jobs,
             JobProgressTracker journal,
-            DrProtectionMarker marker,
+            DrProtectionRecorder marker,
             WriteAckWaiter acks,
             PieceService pieces,
             InstantSource clock,
@@ -162,7 +162,7 @@ final class JobService {
 
     /** Under ack policy protection no backup begins that cannot become green now. */
     public void requireGreenIsPossible(StateQueries lookup, Client client) {
-        PolicyResource.GreenAt green = ApiViews.greenAt(lookup, client.id());
+        PolicyResource.GreenAt green = ApiViewFactory.greenAt(lookup, client.id());
         if (green != PolicyResource.GreenAt.LOCAL) {
             acks.require(
                     "the backup of "
@@ -247,7 +247,7 @@ final class JobService {
         JobPlanner.requireReadable(row.record(), target, grant);
         open(
                 new StateCommand.JobOpened(
-                        ofOwner ? OwnerCopyRestores.marked(lookup.state(), job, target.id()) : job,
+                        ofOwner ? OwnerRestoreParams.marked(lookup.state(), job, target.id()) : job,
                         "restore",
                         target.id(),
                         ""));
@@ -293,12 +293,12 @@ final class JobService {
     private JobView view(StateQueries lookup, JobRecord job, boolean withLog) {
         boolean shown = marker.isShown(job);
         boolean recorded = shown || log.acknowledged().isRecorded(job, log::appliedIndex);
-        return ApiViews.job(
+        return ApiViewFactory.job(
                 lookup,
                 job,
                 withLog ? journal.view(job.id()) : journal.brief(job.id()),
                 shown,
-                ApiViews.safety(
+                ApiViewFactory.safety(
                         lookup,
                         job,
                         shown,

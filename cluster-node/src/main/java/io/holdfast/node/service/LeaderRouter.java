@@ -5,8 +5,8 @@ import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Glance;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -25,15 +25,15 @@ public final class LeaderRouter {
     private final WriteForwarder atLeader = new WriteForwarder(new Leadership(), ELECTION);
 
     private final String self;
-    private final ClusterLog log;
-    private final SiteController site;
+    private final RaftClusterStateStore log;
+    private final SiteStateMachineDriver site;
     private final WriteAckWaiter acks;
     private final Function<Endpoint, NodeApi> nodes;
 
     LeaderRouter(
             String self,
-            ClusterLog log,
-            SiteController site,
+            RaftClusterStateStore log,
+            SiteStateMachineDriver site,
             WriteAckWaiter acks,
             Function<Endpoint, NodeApi> nodes) {
         this.self = self;
@@ -91,7 +91,7 @@ public final class LeaderRouter {
         return write(there, () -> saved(false, log.noting(here)));
     }
 
-    <T> Saved<T> saved(boolean binds, ClusterLog.WriteResult<T> did) {
+    <T> Saved<T> saved(boolean binds, RaftClusterStateStore.WriteResult<T> did) {
         return acks.saved(did.lineage(), did.index(), binds, did.result());
     }
 
@@ -101,8 +101,8 @@ public final class LeaderRouter {
     }
 
     /** The store for invitations. Bypasses the ack policy, since a node may be joining to satisfy it again. */
-    InvitationService.Store book() {
-        return new InvitationService.Store() {
+    JoinAdmissionService.Store book() {
+        return new JoinAdmissionService.Store() {
             @Override
             public ClusterState state() {
                 return log.state();

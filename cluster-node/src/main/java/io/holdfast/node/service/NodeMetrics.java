@@ -9,13 +9,13 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.MetricsView;
 import io.holdfast.node.api.MetricsView.Kind;
 import io.holdfast.node.api.RpoAtRisk;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.SiteAckProgress;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
-import io.holdfast.node.stores.StoreReplication;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.stores.StoreReplicationService;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.state.ClusterState;
@@ -45,10 +45,10 @@ import java.util.function.Supplier;
 public final class NodeMetrics {
     private final String node;
     private final Site site;
-    private final ClusterLog log;
-    private final SiteController controller;
+    private final RaftClusterStateStore log;
+    private final SiteStateMachineDriver controller;
     private final WriteAckWaiter acks;
-    private final StoreReplication shipping;
+    private final StoreReplicationService shipping;
     private final Optional<FolderChunkStore> store;
     private final Predicate<JobRecord> shown;
     private final HealthCollector collector;
@@ -63,10 +63,10 @@ public final class NodeMetrics {
     public NodeMetrics(
             String node,
             Site site,
-            ClusterLog log,
-            SiteController controller,
+            RaftClusterStateStore log,
+            SiteStateMachineDriver controller,
             WriteAckWaiter acks,
-            StoreReplication shipping,
+            StoreReplicationService shipping,
             Optional<FolderChunkStore> store,
             Predicate<JobRecord> shown,
             HealthCollector collector,
@@ -257,7 +257,7 @@ public final class NodeMetrics {
         boolean protectedNow = shown.test(job);
         boolean recorded = protectedNow || log.acknowledged().isRecorded(job, log::appliedIndex);
         JobView.Safety safety =
-                ApiViews.safety(lookup, job, protectedNow, recorded, acks.isAway(), null);
+                ApiViewFactory.safety(lookup, job, protectedNow, recorded, acks.isAway(), null);
         return new Kinds(job.kind(), job.state().name(), safety.reached(), safety.green());
     }
 

@@ -4,7 +4,7 @@ import com.google.common.hash.Hashing;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.jobs.OwnerCopyRestores;
+import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.StateQueries;
@@ -104,7 +104,7 @@ final class OwnerNotifications {
                 || JobPlanner.isDryRun(job.job())) {
             return Optional.empty();
         }
-        boolean test = OwnerCopyRestores.isTest(job);
+        boolean test = OwnerRestoreParams.isTest(job);
         String kind =
                 failed
                         ? "failed"

@@ -17,12 +17,12 @@ import io.holdfast.node.history.PortalJobFeed;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.OwnerCopyRestores;
+import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -137,7 +137,7 @@ public final class OwnerService implements OwnerApi {
                 owner.map(o -> ClientOwnership.people(state, o)).orElse(List.of()),
                 owner.flatMap(OwnerResource::testFolder).orElse(null),
                 owner.flatMap(OwnerResource::testProgram).orElse(null),
-                OwnerCopyRestores.lends(state, resource),
+                OwnerRestoreParams.lends(state, resource),
                 PortalJobFeed.opaque(seal, client.id()),
                 OwnerPortalData.handover(state, resource).orElse(null),
                 OwnerPortalData.messages(state, client.id()).reversed().stream()
@@ -164,7 +164,7 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> job.state() != JobState.COMPLETE)
                         .map(JobRecord::id)
                         .orElse(null),
-                newest(jobs, OwnerCopyRestores::isTest)
+                newest(jobs, OwnerRestoreParams::isTest)
                         .filter(job -> job.openedMicros() > judged)
                         .map(JobRecord::id)
                         .orElse(null));
@@ -195,7 +195,7 @@ public final class OwnerService implements OwnerApi {
     @Override
     public RestoreTest restoreTest(UUID id) {
         JobRecord job = JobService.record(StateQueries.in(log.state()), id);
-        if (!OwnerCopyRestores.isTest(job) || !hasResult(job)) {
+        if (!OwnerRestoreParams.isTest(job) || !hasResult(job)) {
             throw refused(
                     "job " + id + " is not a completed restore test",
                     "Start a test in the portal, and wait for it");
@@ -212,7 +212,7 @@ public final class OwnerService implements OwnerApi {
                         && Stream.of(JobRecord.PARTIAL, JobRecord.LEFT_OUT)
                                 .noneMatch(piece.optional()::containsKey),
                 piece.optional().getOrDefault("root", ""),
-                OwnerCopyRestores.target(job),
+                OwnerRestoreParams.target(job),
                 Moment.of(job.openedMicros()),
                 job.workMillis(),
                 job.totals().files(),
@@ -221,8 +221,8 @@ public final class OwnerService implements OwnerApi {
                 JobRunner.stateOf(job.state()),
                 job.client().equals(piece.client())
                         ? null
-                        : ApiViews.clientName(log.state(), job.client()),
-                OwnerCopyRestores.program(job).orElse(null),
+                        : ApiViewFactory.clientName(log.state(), job.client()),
+                OwnerRestoreParams.program(job).orElse(null),
                 job.state().isComplete());
     }
 

@@ -2,9 +2,9 @@ package io.holdfast.node.service;
 
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.jobs.DrProtectionMarker;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.jobs.DrProtectionRecorder;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 
 /** Lists the pieces of all catalogs, through the leader or, when none answers, from this node. Thread-safe; blocks. */
@@ -15,16 +15,16 @@ public final class PieceListService implements CatalogApi {
     /** Of a node. */
     public PieceListService(
             LeaderRouter router,
-            ClusterLog log,
-            PeerClients peers,
-            DrProtectionMarker marker,
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
+            DrProtectionRecorder marker,
             StatusService status) {
         this.router = router;
         this.pieces = new PieceService(() -> seeded(log), peers, marker, status);
     }
 
     /** Refuses while this node has no record: that is not a cluster without pieces. */
-    private static StateQueries seeded(ClusterLog log) {
+    private static StateQueries seeded(RaftClusterStateStore log) {
         StateQueries lookup = StateQueries.in(log.state());
         var _ = lookup.mbr();
         return lookup;

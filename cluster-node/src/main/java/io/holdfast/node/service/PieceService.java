@@ -3,7 +3,7 @@ package io.holdfast.node.service;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.agent.orders.OwnerPermits;
+import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.LendOrder;
 import io.holdfast.agent.proto.v1.ListOrder;
@@ -17,15 +17,15 @@ import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SealedPiece;
-import io.holdfast.node.jobs.AgentReportLimits;
-import io.holdfast.node.jobs.DeviceSettingsJobs;
-import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.DeviceSettingsJobRunner;
+import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.MergedCatalogReader;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
@@ -53,15 +53,15 @@ final class PieceService {
     private static final int MOST_GRANT_BYTES = 8 << 10;
 
     private final Supplier<StateQueries> record;
-    private final PeerClients peers;
-    private final DrProtectionMarker marker;
+    private final NodeRpcClients peers;
+    private final DrProtectionRecorder marker;
     private final StatusService status;
 
     /** @param record the cluster state; throws while this node has none */
     PieceService(
             Supplier<StateQueries> record,
-            PeerClients peers,
-            DrProtectionMarker marker,
+            NodeRpcClients peers,
+            DrProtectionRecorder marker,
             StatusService status) {
         this.record = record;
         this.peers = peers;
@@ -122,7 +122,7 @@ final class PieceService {
         ClusterState state = lookup.state();
         Optional<UUID> job =
                 Optional.ofNullable(row.record().optional().get("job")).flatMap(StateQueries::uuid);
-        return ApiViews.piece(
+        return ApiViewFactory.piece(
                 lookup,
                 row,
                 job.flatMap(state::job).orElse(null),
@@ -143,7 +143,7 @@ final class PieceService {
         Base64.Encoder base64 = Base64.getEncoder();
         try {
             if (row.record().optional().containsKey(TagRule.FIELD)) {
-                SettingsPiece all = DeviceSettingsJobs.fetch(peers, lookup, row);
+                SettingsPiece all = DeviceSettingsJobRunner.fetch(peers, lookup, row);
                 return new SealedPiece(
                         id,
                         base64.encodeToString(all.getHeader().toByteArray()),
@@ -182,7 +182,7 @@ final class PieceService {
                                                 .decode(sealedPiece(row.piece()).header())))
                         .setPermit(
                                 state.resource(Resource.Type.OWNER, own.view().owner())
-                                        .map(owner -> OwnerPermits.of(owner.resource()))
+                                        .map(owner -> OwnerPermitCrypto.of(owner.resource()))
                                         .orElse(Permit.getDefaultInstance()))
                         .setReader(WireCodec.bytes(reader.id()))
                         .build();
@@ -198,7 +198,7 @@ final class PieceService {
                             .encodeToString(grant.toByteArray());
                 }
             } catch (StatusRuntimeException e) {
-                if (AgentReportLimits.refusal(e) instanceof RemoteException.Refused refused) {
+                if (AgentReportTruncator.refusal(e) instanceof RemoteException.Refused refused) {
                     throw unavailable(
                             own.view().name()
                                     + " does not let "
@@ -267,7 +267,7 @@ final class PieceService {
                             + agent
                             + " did not list it"
                             + JobPlanner.keptOnly(lookup, row.piece()),
-                    AgentReportLimits.refusal(e));
+                    AgentReportTruncator.refusal(e));
         } finally {
             call.detach(before);
             call.cancel(null); // else the agent sends on, into our memory

@@ -1,8 +1,8 @@
 package io.holdfast.node.service;
 
 import io.holdfast.agent.files.FileScanner;
-import io.holdfast.agent.orders.DomainMoveOrders;
-import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
@@ -11,15 +11,15 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.SsoConfig;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.retention.GcCoordinator;
-import io.holdfast.node.state.ClusterLog;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandReply;
-import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
@@ -46,19 +46,23 @@ import org.jspecify.annotations.Nullable;
 /** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe. */
 final class ResourceService {
     /** For as long as a record has this very list of the resources of a type. */
-    private static final DerivedValues.Key<List<ResourceView>> VIEWS = new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<List<ResourceView>> VIEWS =
+            new DerivedValueCache.Key<>();
 
     /** What a change of retention ends within that time is told. */
     private static final Duration AHEAD = Duration.ofDays(7);
 
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final GcCoordinator gc;
     private final Predicate<Resource> hasPieces;
     private final InstantSource clock;
 
     /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
     ResourceService(
-            ClusterLog log, GcCoordinator gc, Predicate<Resource> hasPieces, InstantSource clock) {
+            RaftClusterStateStore log,
+            GcCoordinator gc,
+            Predicate<Resource> hasPieces,
+            InstantSource clock) {
         this.log = log;
         this.gc = gc;
         this.hasPieces = hasPieces;
@@ -176,7 +180,7 @@ final class ResourceService {
             }
             if (resource.type() == Resource.Type.METHOD
                     || resource.type() == Resource.Type.VENDOR) {
-                var _ = AttestedStatement.of(resource);
+                var _ = SignedAdminStatement.of(resource);
             }
             if (resource.type() == Resource.Type.INVITATION) {
                 var _ = Invitation.of(resource);
@@ -184,10 +188,10 @@ final class ResourceService {
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {
                 requirePatterns(ClientResource.of(read));
-                var _ = DedupDomainMoveFields.move(read).map(DomainMoveOrders::terms);
+                var _ = DedupDomainMoveFields.move(read).map(DomainMoveOrderCrypto::terms);
             }
             // Older nodes read only the canonical form of what people type.
-            return ResourceKind.of(read.type()).isPresent() ? read : resource;
+            return EditableResourceType.of(read.type()).isPresent() ? read : resource;
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -324,17 +328,17 @@ final class ResourceService {
         return new ForecastView(
                 tried.refused(),
                 isKeptOtherwise(before, after)
-                        ? ChangeImpact.ending(
+                        ? ChangeImpactAnalyzer.ending(
                                 gc.retention(now, AHEAD).pieces(),
                                 gc.retention(tried.state(), AHEAD).pieces())
                         : List.of(),
-                ChangeImpact.stopped(before, after),
-                ChangeImpact.unreachable(before, after),
-                ChangeImpact.dropped(before, after),
-                ChangeImpact.locked(before, after),
+                ChangeImpactAnalyzer.stopped(before, after),
+                ChangeImpactAnalyzer.unreachable(before, after),
+                ChangeImpactAnalyzer.dropped(before, after),
+                ChangeImpactAnalyzer.locked(before, after),
                 Stream.of(
-                                ChangeImpact.unbounded(before, after).stream(),
-                                ProtectionDowngrades.of(before, after).stream(),
+                                ChangeImpactAnalyzer.unbounded(before, after).stream(),
+                                ProtectionDowngradeFinder.of(before, after).stream(),
                                 PoolChangeWarnings.of(before, after).stream())
                         .flatMap(lines -> lines)
                         .toList());
@@ -357,7 +361,7 @@ final class ResourceService {
                     "Send them in parts");
         }
         List<ForecastView.Refusal> refused = new ArrayList<>();
-        ChangeImpact.DryRun trial = new ChangeImpact.DryRun(now, clock.instant());
+        ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, clock.instant());
         for (ResourceView view : changes.put()) {
             String what = view.type() + " " + view.name();
             try {

@@ -1,6 +1,6 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -71,7 +71,7 @@ public final class SearchIndexScheduler implements Runnable {
                 LOG.info(
                         "Client {} does not index its backups now: {}",
                         due.getKey(),
-                        AgentReportLimits.line(e.getMessage()));
+                        AgentReportTruncator.line(e.getMessage()));
             }
         }
     }

@@ -1,6 +1,6 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.orders.NamePattern;
+import io.holdfast.agent.orders.FileNameSearchPattern;
 import io.holdfast.agent.proto.v1.FindReply;
 import io.holdfast.agent.proto.v1.FindSummary;
 import io.holdfast.agent.proto.v1.FoundPath;
@@ -10,7 +10,7 @@ import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.api.Moment;
-import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
@@ -46,7 +46,7 @@ final class SearchResultMerger {
                     .thenComparing(r -> r.hit.client())
                     .thenComparing(r -> r.hit.path());
 
-    private final Function<byte[], NamePattern.Fit> judge;
+    private final Function<byte[], FileNameSearchPattern.Fit> judge;
     private final int limit;
     private final PriorityQueue<Ranked> kept =
             new PriorityQueue<>(
@@ -58,20 +58,23 @@ final class SearchResultMerger {
     private int pieces;
 
     /** @param turn its place in its agent's answer */
-    private record Ranked(FoundView.Hit hit, NamePattern.Fit fit, int turn) {}
+    private record Ranked(FoundView.Hit hit, FileNameSearchPattern.Fit fit, int turn) {}
 
     /** @throws ApiException USAGE for a pattern or limit that is none */
     SearchResultMerger(FindApi.Search search) {
         this.limit = search.limit();
         try {
-            if (limit < 1 || limit > NamePattern.MAX_PATHS) {
+            if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
                 throw new FormatException(
-                        "limit", Integer.toString(limit), 0, "1 to " + NamePattern.MAX_PATHS);
+                        "limit",
+                        Integer.toString(limit),
+                        0,
+                        "1 to " + FileNameSearchPattern.MAX_PATHS);
             }
             if (search.exact() && !search.pattern().startsWith("/")) {
                 throw new FormatException("path", search.pattern(), 0, "an absolute one");
             }
-            this.judge = NamePattern.judge(search.pattern(), search.exact());
+            this.judge = FileNameSearchPattern.judge(search.pattern(), search.exact());
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -95,11 +98,11 @@ final class SearchResultMerger {
         for (long bytes = 0; turn < limit && bytes < MAX_BYTES && replies.hasNext(); turn++) {
             FoundPath path = replies.next().getPath();
             bytes += path.getSerializedSize();
-            NamePattern.Fit fit =
+            FileNameSearchPattern.Fit fit =
                     isPossible(path, searched)
                             ? judge.apply(path.getPath().toByteArray())
-                            : NamePattern.Fit.NOT;
-            if (fit == NamePattern.Fit.NOT) {
+                            : FileNameSearchPattern.Fit.NOT;
+            if (fit == FileNameSearchPattern.Fit.NOT) {
                 gap(
                         client,
                         Cause.LEFT_OUT,
@@ -122,7 +125,7 @@ final class SearchResultMerger {
             gap(
                     client,
                     Cause.LEFT_OUT,
-                    part + ". " + AgentReportLimits.quoted(summary.getProblem()));
+                    part + ". " + AgentReportTruncator.quoted(summary.getProblem()));
         }
         if (summary.getTooDeep()) {
             gap(
@@ -137,7 +140,7 @@ final class SearchResultMerger {
                 && (path.getPath().isEmpty() || path.getPath().byteAt(0) == '/')
                 && path.getVersionsCount() > 0
                 && path.getVersionsCount()
-                        <= Math.min(NamePattern.MAX_VERSIONS, searched.cardinality())
+                        <= Math.min(FileNameSearchPattern.MAX_VERSIONS, searched.cardinality())
                 && path.getVersionsList().stream()
                         .allMatch(v ->
                                 v.getNewest() >= 0
@@ -159,7 +162,7 @@ final class SearchResultMerger {
                         .map(v ->
                                 new FoundView.Version(
                                         v.getFolder(),
-                                        AgentReportLimits.count(v.getSize()),
+                                        AgentReportTruncator.count(v.getSize()),
                                         Moment.of(
                                                 Math.clamp(
                                                         v.getMtimeMicros(),

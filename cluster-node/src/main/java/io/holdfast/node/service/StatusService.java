@@ -9,16 +9,16 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
-import io.holdfast.node.stores.StoreReplication;
+import io.holdfast.node.stores.StoreReplicationService;
 import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.site.NodeDescription;
@@ -60,26 +60,26 @@ public final class StatusService {
 
     private final String self;
     private final Site site;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final PeerMonitor watch;
-    private final PeerClients peers;
-    private final DrProtectionMarker marker;
-    private final StoreReplication shipping;
+    private final NodeRpcClients peers;
+    private final DrProtectionRecorder marker;
+    private final StoreReplicationService shipping;
     private final WriteAckWaiter acks;
     private final Supplier<Mbr> mbr;
     private final HealthCollector collector;
     private final InstantSource clock;
     private final ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor();
-    private @Nullable SiteController controller;
+    private @Nullable SiteStateMachineDriver controller;
 
     public StatusService(
             String self,
             Site site,
-            ClusterLog log,
+            RaftClusterStateStore log,
             PeerMonitor watch,
-            PeerClients peers,
-            DrProtectionMarker marker,
-            StoreReplication shipping,
+            NodeRpcClients peers,
+            DrProtectionRecorder marker,
+            StoreReplicationService shipping,
             WriteAckWaiter acks,
             Supplier<Mbr> mbr,
             HealthCollector collector,
@@ -97,12 +97,12 @@ public final class StatusService {
         this.clock = clock;
     }
 
-    public void bind(SiteController newController) {
+    public void bind(SiteStateMachineDriver newController) {
         controller = newController;
     }
 
-    private SiteController controller() {
-        SiteController bound = controller;
+    private SiteStateMachineDriver controller() {
+        SiteStateMachineDriver bound = controller;
         if (bound == null) {
             throw new IllegalStateException("not bound to its controller");
         }
@@ -111,7 +111,7 @@ public final class StatusService {
 
     /** Where catalogs are read while this node answers by itself. */
     Site siteToRead(StateQueries lookup) {
-        SiteController c = controller();
+        SiteStateMachineDriver c = controller();
         return c.state().mayCommand() ? lookup.state().epoch().site() : site;
     }
 
@@ -126,7 +126,7 @@ public final class StatusService {
         CompletableFuture.allOf(stores, catalogs).join();
         ClusterState state = log.state();
         StateQueries lookup = StateQueries.in(state);
-        SiteController c = controller();
+        SiteStateMachineDriver c = controller();
         // In this order: a role that comes meanwhile must not be shown with the epoch before it.
         String role = c.role();
         Epoch epoch = c.epoch();
@@ -217,7 +217,7 @@ public final class StatusService {
 
     private List<StatusView.Member> members(Mbr record, Optional<NodeAddress> leader) {
         List<StatusView.Member> members = new ArrayList<>();
-        SiteController c = controller();
+        SiteStateMachineDriver c = controller();
         record.node(self)
                 .ifPresent(n ->
                         members.add(
@@ -304,7 +304,7 @@ public final class StatusService {
         StateQueries lookup = StateQueries.in(log.state());
         Map<String, BooleanSupplier> answers = new TreeMap<>();
         for (Endpoint at :
-                PeerClients.at(
+                NodeRpcClients.at(
                         lookup,
                         lookup.devices().stream().map(DeviceResource::storage).toList(),
                         site)) {
@@ -314,7 +314,7 @@ public final class StatusService {
                             PoolQueries.stores(lookup.state(), at).stream()
                                     .anyMatch(one -> store(site, one).reachable()));
         }
-        for (Endpoint at : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+        for (Endpoint at : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
             answers.put("catalog " + at, () -> catalog("", site, at).reachable());
         }
         List<Map.Entry<String, Callable<String>>> questions = new ArrayList<>();
@@ -344,7 +344,7 @@ public final class StatusService {
         List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> questions = new ArrayList<>();
         List<Endpoint> storages = lookup.devices().stream().map(DeviceResource::storage).toList();
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
-            for (Endpoint name : PeerClients.at(lookup, storages, where)) {
+            for (Endpoint name : NodeRpcClients.at(lookup, storages, where)) {
                 for (Endpoint at : PoolQueries.stores(lookup.state(), name)) {
                     questions.add(Map.entry(silent(where, at), () -> store(where, at)));
                 }
@@ -452,7 +452,7 @@ public final class StatusService {
     // ---------------------------------------------------------------- health
 
     HealthView health() {
-        SiteController c = controller();
+        SiteStateMachineDriver c = controller();
         Map<String, String> checks = new TreeMap<>();
         checks.put("raft", log.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
         checks.put("site", c.problem().isEmpty() ? "ok" : c.problem());

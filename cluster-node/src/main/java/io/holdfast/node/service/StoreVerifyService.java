@@ -5,14 +5,14 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.VerificationView;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.node.stores.StoreGcClients.Store;
 import io.holdfast.node.stores.StoreRepairService;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
@@ -40,10 +40,10 @@ import java.util.concurrent.Future;
  * can continue polling.
  */
 final class StoreVerifyService {
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
 
-    StoreVerifyService(ClusterLog log, PeerClients peers) {
+    StoreVerifyService(RaftClusterStateStore log, NodeRpcClients peers) {
         this.log = log;
         this.peers = peers;
     }
@@ -59,7 +59,7 @@ final class StoreVerifyService {
         Set<Endpoint> at = new HashSet<>();
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             if (shouldHave(lookup.state(), row, site)) {
-                PeerClients.storageAt(lookup, Identifier.parse(row.record().location()), site)
+                NodeRpcClients.storageAt(lookup, Identifier.parse(row.record().location()), site)
                         .ifPresent(at::add);
             }
         }
@@ -189,6 +189,7 @@ final class StoreVerifyService {
 
     private static VerificationView.Piece piece(StateQueries lookup, JobRecord job) {
         UUID piece = job.row().map(r -> r.piece()).orElse(job.id());
-        return new VerificationView.Piece(piece, ApiViews.clientName(lookup.state(), job.client()));
+        return new VerificationView.Piece(
+                piece, ApiViewFactory.clientName(lookup.state(), job.client()));
     }
 }

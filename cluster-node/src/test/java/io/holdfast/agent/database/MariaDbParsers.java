@@ -36,7 +36,9 @@ public final class MariaDbParsers {
                         .survey("bin.1", new ByteArrayInputStream(log), 400);
         try (InputStream in = surveyed.chosen(new ByteArrayInputStream(log))) {
             in.skipNBytes(4);
-            for (var next = BinlogEvent.read(in); next.isPresent(); next = BinlogEvent.read(in)) {
+            for (var next = BinlogEventHead.read(in);
+                    next.isPresent();
+                    next = BinlogEventHead.read(in)) {
                 if (next.get().beginsXa() || next.get().beginsEndOfXa()) {
                     throw new AssertionError("an XA transaction is played");
                 }
@@ -49,8 +51,8 @@ public final class MariaDbParsers {
 
     /** Keeps the part of database {@code a}. That must be as long as the survey says, and be whole events. */
     public static void ownBinlog(byte[] log) throws IOException {
-        SingleDatabaseBinlog own =
-                new SingleDatabaseBinlog(
+        BinlogDatabaseFilter own =
+                new BinlogDatabaseFilter(
                         new BinlogDatabaseMatcher("a"), new ByteArrayInputStream(log));
         BinlogEventReader walk =
                 new BinlogEventReader(

@@ -42,7 +42,7 @@ import java.util.function.Supplier;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** A real record behind gate and four eyes. Client www of group web owns the one job and piece; crit and noncrit are of group daily. */
-final class AccessFixture implements ApprovalStore {
+final class AccessFixture implements ApprovalClusterAccess {
     static final UUID WWW = FakeNodeApi.CLIENT;
     static final UUID HOLD = new UUID(9, 9);
 
@@ -153,7 +153,7 @@ final class AccessFixture implements ApprovalStore {
         if (!call.route().startsWith("GET")) {
             reached.add(call.name() + " by " + Caller.current().orElseThrow().id());
         }
-        ResourceEdits.of(call, state())
+        ResourceEditDeriver.of(call, state())
                 .ifPresent(changes -> {
                     changes.put().forEach(view -> cluster.put(view.toResource()));
                     changes.delete().forEach(cluster::delete);

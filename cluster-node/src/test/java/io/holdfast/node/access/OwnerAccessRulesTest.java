@@ -3,7 +3,7 @@ package io.holdfast.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.orders.OwnerPermits;
+import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.agent.proto.v1.Permit;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
@@ -148,7 +148,7 @@ class OwnerAccessRulesTest {
     void anotherSystemNeedsTheSameOwnerAndAPermitAndGetsACopyAlone() {
         Resource finance = fixture.view("owner", "finance").toResource();
         Permit both =
-                OwnerPermits.make(
+                OwnerPermitCrypto.make(
                         Map.of(AccessFixture.WWW, List.of(), TestCluster.CRIT, List.of()),
                         new TestPki(TestCluster.CLUSTER).of("operator", "permit.x"));
         fixture.cluster.put(

@@ -16,7 +16,7 @@ import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.PortalSessions;
+import io.holdfast.node.rest.PortalSessionResolver;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.standard.AuditEntry;
@@ -120,7 +120,7 @@ class AuditOverRestTest {
                         (_, _, _) -> {},
                         node.spool,
                         InstantSource.system(),
-                        PortalSessions.NONE);
+                        PortalSessionResolver.NONE);
         open.add(server);
         return Endpoint.of("127.0.0.1", server.port());
     }

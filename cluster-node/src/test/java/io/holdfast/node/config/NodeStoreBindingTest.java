@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.cli.HoldfastCommand;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -44,7 +44,7 @@ class NodeStoreBindingTest {
                         "127.50.4.4",
                         "0 1 * * *",
                         Optional.empty());
-        new ClusterInit(InstantSource.system(), new SecureRandom())
+        new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
                 .create(temp.resolve("c"), plan, "ada", "correct horse".toCharArray());
         config = NodeConfig.load(temp.resolve("c/nodes/d1/node.yml"));
         own = new NodeStoreBinding(config);

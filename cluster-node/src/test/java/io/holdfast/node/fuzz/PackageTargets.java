@@ -7,7 +7,7 @@ import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.VendorKeys;
-import io.holdfast.agent.packages.VendorTrust;
+import io.holdfast.agent.packages.VendorTrustStatement;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
 import java.io.ByteArrayOutputStream;
@@ -39,7 +39,8 @@ final class PackageTargets {
                                         one, "acme", List.of("linux-x64"), "0".repeat(64), 7))
                         .rolledBack(Optional.of(one))
                         .staged(new Release(1, 1, 0), 5, List.of());
-        VendorTrust trust = new VendorTrust("acme", 1, List.of(vendor.getPublic()));
+        VendorTrustStatement trust =
+                new VendorTrustStatement("acme", 1, List.of(vendor.getPublic()));
         targets.add(
                 texts(
                         "method-manifest",

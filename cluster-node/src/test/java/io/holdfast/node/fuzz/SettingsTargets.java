@@ -2,7 +2,7 @@ package io.holdfast.node.fuzz;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.proto.v1.GroupOrder;
 import io.holdfast.agent.proto.v1.GroupOrderBody;
@@ -55,7 +55,8 @@ final class SettingsTargets {
         SettingsPiece piece = SettingsPieceCodec.seal("South", adapter.read(), ordered, ID, keys);
         Reference root = PieceHeader.parse(piece.getHeader().toByteArray()).open(keys);
         TlsMaterial operator = new TestPki(ID).of("operator", "ada");
-        GroupRestoreOrders.Maker maker = new GroupRestoreOrders.Maker(ID, new SecureRandom());
+        GroupRestoreOrderCrypto.Maker maker =
+                new GroupRestoreOrderCrypto.Maker(ID, new SecureRandom());
         GroupOrder order =
                 maker.sign(
                         List.of(root),
@@ -94,14 +95,15 @@ final class SettingsTargets {
                         "group-order",
                         GroupOrderBody.parseFrom(order.getBody()),
                         bytes ->
-                                GroupRestoreOrders.read(
+                                GroupRestoreOrderCrypto.read(
                                                 order.toBuilder()
                                                         .setBody(ByteString.copyFrom(bytes))
                                                         .build())
                                         .root(
                                                 "South",
                                                 ID,
-                                                GroupRestoreOrders.Agreement.of(operator.key()),
+                                                GroupRestoreOrderCrypto.Agreement.of(
+                                                        operator.key()),
                                                 pads)));
     }
 

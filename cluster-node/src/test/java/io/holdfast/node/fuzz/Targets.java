@@ -8,8 +8,8 @@ import io.holdfast.agent.database.MariaDbDumpRewriter;
 import io.holdfast.agent.database.MariaDbEventDisabler;
 import io.holdfast.agent.files.FileCache;
 import io.holdfast.agent.find.IndexSearch;
-import io.holdfast.agent.orders.NamePattern;
-import io.holdfast.agent.orders.OwnerPermits;
+import io.holdfast.agent.orders.FileNameSearchPattern;
+import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.Permit;
 import io.holdfast.chunk.ChunkId;
@@ -34,16 +34,16 @@ import io.holdfast.node.alerts.SentAlertsFile;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.init.AccountToken;
-import io.holdfast.node.init.AlertSecret;
+import io.holdfast.node.init.AlertSecretCipher;
 import io.holdfast.node.init.EscrowedFiles;
-import io.holdfast.node.init.MbrKeys;
+import io.holdfast.node.init.MbrRecoveryKeys;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.init.UserAccount;
 import io.holdfast.node.resourcefile.ClientCsvFile;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.node.rest.TestPki;
-import io.holdfast.node.signin.IdToken;
+import io.holdfast.node.signin.IdTokenClaims;
 import io.holdfast.node.signin.MockProvider;
 import io.holdfast.node.signin.UsedTokenMarks;
 import io.holdfast.node.state.TestCluster;
@@ -217,7 +217,7 @@ final class Targets {
                                 "it opens as sealed, or not"),
                 seal.close("p", "ada", random));
         Permit permit =
-                OwnerPermits.make(
+                OwnerPermitCrypto.make(
                         Map.of(ID, List.of(EcKeys.generate(random).getPublic())),
                         new TestPki(ID).of("operator", "permit.x"));
         Resource owner =
@@ -226,8 +226,9 @@ final class Targets {
         text(
                 "permit",
                 text ->
-                        OwnerPermits.clients(
-                                OwnerPermits.of(owner.withOptional(OwnerResource.PERMIT, text))),
+                        OwnerPermitCrypto.clients(
+                                OwnerPermitCrypto.of(
+                                        owner.withOptional(OwnerResource.PERMIT, text))),
                 Base64.getEncoder().encodeToString(permit.toByteArray()));
         text(
                 "owners-address",
@@ -276,7 +277,7 @@ final class Targets {
             String keys = mock.keys();
             text(
                     "id-token",
-                    text -> IdToken.check(text, keys, provider, "n", Instant.EPOCH),
+                    text -> IdTokenClaims.check(text, keys, provider, "n", Instant.EPOCH),
                     mock.token("n", Map.of()));
         }
     }
@@ -290,7 +291,9 @@ final class Targets {
     private void names() throws IOException {
         text(
                 "name-pattern",
-                text -> new NamePattern(text).fit(text.getBytes(StandardCharsets.ISO_8859_1)),
+                text ->
+                        new FileNameSearchPattern(text)
+                                .fit(text.getBytes(StandardCharsets.ISO_8859_1)),
                 "*.xls?",
                 "hr/Müller\\x0a");
         // One piece, which has the file /a.
@@ -345,7 +348,7 @@ final class Targets {
         String mbr = Files.readString(Path.of("../standard/src/test/resources/golden/mbr.txt"));
         KeyPair clusterKey = EcKeys.generate(new SecureRandom());
         Json keys =
-                new MbrKeys(
+                new MbrRecoveryKeys(
                                 new EscrowedFiles(Map.of("ca/ca.pem", "text")),
                                 clusterKey.getPublic(),
                                 "c2xvdA==")
@@ -386,7 +389,7 @@ final class Targets {
                                 AuditEntry.read(text).isPresent() == text.equals(link),
                                 "changed, and taken"),
                 link);
-        text("mbr-keys", text -> MbrKeys.of(Json.parse(text)), keys.print());
+        text("mbr-keys", text -> MbrRecoveryKeys.of(Json.parse(text)), keys.print());
         StateBackupFile copy =
                 new StateBackupFile(
                         "l1",
@@ -788,7 +791,10 @@ final class Targets {
                 "alert-book",
                 SentAlertsFile::parse,
                 "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
-        text("alert-hook", AlertSecret.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");
+        text(
+                "alert-hook",
+                AlertSecretCipher.Hook::parse,
+                "https://example.org:8443/a?b=c\nBearer x");
         file(
                 "record-file",
                 record,

@@ -16,9 +16,9 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
-import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.state.StateQueries;
@@ -186,7 +186,7 @@ public final class HistorySeeder {
         DomainKeyResource key =
                 DomainKeyResource.of(
                         state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
-        DomainSecret domain = DomainSecret.open(key, passphrase.toCharArray());
+        UnlockedDomainKeys domain = UnlockedDomainKeys.open(key, passphrase.toCharArray());
         for (int n = 0; n < clients; n++) {
             addClient(n, key, domain);
         }
@@ -204,7 +204,8 @@ public final class HistorySeeder {
         }
     }
 
-    private void addClient(int n, DomainKeyResource key, DomainSecret domain) throws IOException {
+    private void addClient(int n, DomainKeyResource key, UnlockedDomainKeys domain)
+            throws IOException {
         UUID id = Uuid7.of(now / 1000, dice);
         String host = "." + n / 250 + "." + (1 + n % 250);
         boolean critical = n % 3 == 0;
@@ -218,7 +219,7 @@ public final class HistorySeeder {
                         critical,
                         "ada",
                         key.name(),
-                        ClusterInit.GROUP,
+                        ClusterFolderCreator.GROUP,
                         Optional.empty());
         put(client.toResource(id));
         ClientKeys keys =

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogException;
-import io.holdfast.catalog.CatalogHistory;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
 import io.holdfast.catalog.proto.v1.HistoryRun;
@@ -79,7 +79,7 @@ class HistoryTest {
     private long used;
     private Site silentSite = Site.WITNESS;
 
-    private final class Database implements CatalogHistory {
+    private final class Database implements BackupHistoryStore {
         final CatalogDatabase sql;
         boolean dead;
         int writes;
@@ -136,7 +136,7 @@ class HistoryTest {
         all.forEach(database -> database.sql.close());
     }
 
-    private CatalogHistory at(Endpoint endpoint) {
+    private BackupHistoryStore at(Endpoint endpoint) {
         return endpoint.host().startsWith("127.10.") ? local : dr;
     }
 

@@ -1,6 +1,6 @@
 package io.holdfast.node.history;
 
-import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OwnerApi;
@@ -156,7 +156,7 @@ final class OwnerSeeder {
             implements Identity {}
 
     private void fill(Path portal, List<Resource> clients) {
-        long today = CatalogHistory.day(now.toEpochMilli() * 1000);
+        long today = BackupHistoryStore.day(now.toEpochMilli() * 1000);
         try (Connection database =
                         DriverManager.getConnection(
                                 "jdbc:sqlite:"

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.cli.ExitCode;
-import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.jobs.JobPlanner;
@@ -114,7 +114,7 @@ class NodeRecoveryTest {
         ClusterState state =
                 LogTailFile.read(node.data().resolve("site/tail-" + lost.tail().lineage()))
                         .materialize();
-        EndedJobs ended = StoreGcClients.ended(state, Long.MAX_VALUE);
+        EndedJobPieces ended = StoreGcClients.ended(state, Long.MAX_VALUE);
         assertThat(backups)
                 .allSatisfy(p ->
                         assertThat(ended.pieces()).containsEntry(p.job(), Optional.of(p.id())));
@@ -156,7 +156,7 @@ class NodeRecoveryTest {
             Files.writeString(
                     lost.mbr,
                     MbrFormat.print(
-                                    MbrBoot.read(lost.mbr),
+                                    MbrNodeBootstrap.read(lost.mbr),
                                     CertificateAuthority.generateKeyPair(new SecureRandom())
                                             .getPrivate())
                             + MbrFormat.keysLine(MbrFormat.keys(text).orElseThrow()));

@@ -10,12 +10,12 @@ import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.node.cli.HoldfastCommand;
-import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
-import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ResourceSeedFile;
+import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.StateBackupWriter;
@@ -71,7 +71,7 @@ public final class StoredCluster implements AutoCloseable {
     private final UUID session = UUID.randomUUID();
     private final Mbr first;
     private final DomainKeyResource key;
-    private final DomainSecret domain;
+    private final UnlockedDomainKeys domain;
     private final FolderChunkStore frames;
     private ClusterState state = ClusterState.empty();
     private long index;
@@ -101,13 +101,13 @@ public final class StoredCluster implements AutoCloseable {
         mbr = cluster.resolve("mbr.json");
         node = NodeConfig.load(cluster.resolve("nodes/l1/node.yml"));
         store = new NodeStoreBinding(node).folder();
-        first = MbrBoot.read(mbr);
+        first = MbrNodeBootstrap.read(mbr);
         apply(StateCommand.EpochChange.first(first.epoch(), first.lineage(), "init"));
         apply(new StateCommand.PutMbr(first));
         ReferentialIntegrity.inOrder(ResourceSeedFile.read(cluster.resolve("resources.json")))
                 .forEach(r -> apply(new StateCommand.PutResource(r, StateCommand.NEW)));
         key = DomainKeyResource.of(state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
-        domain = DomainSecret.open(key, PASSPHRASE.toCharArray());
+        domain = UnlockedDomainKeys.open(key, PASSPHRASE.toCharArray());
         frames = FolderChunkStore.open(store, FolderChunkStore.Options.DEFAULT);
     }
 
@@ -163,7 +163,7 @@ public final class StoredCluster implements AutoCloseable {
                                         false,
                                         "ada",
                                         key.name(),
-                                        ClusterInit.GROUP,
+                                        ClusterFolderCreator.GROUP,
                                         Optional.empty())
                                 .toResource(id),
                         StateCommand.NEW));

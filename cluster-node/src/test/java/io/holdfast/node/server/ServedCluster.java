@@ -19,9 +19,9 @@ import io.holdfast.agent.service.AgentServer;
 import io.holdfast.catalog.proto.v1.CatalogGrpc;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.SecurityAlarmLog;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.replication.proto.site.v1.SiteGrpc;
@@ -76,7 +76,7 @@ public final class ServedCluster implements AutoCloseable {
     /** Starts both, with all that they write in {@code folder}. */
     public ServedCluster(Path folder) throws Exception {
         Mbr mbr =
-                new ClusterInit(InstantSource.system(), new SecureRandom())
+                new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
                         .create(
                                 folder.resolve("c"),
                                 new ClusterPlan(
@@ -147,7 +147,7 @@ public final class ServedCluster implements AutoCloseable {
         return node.alarms().stream()
                 .filter(a ->
                         a.subject().startsWith("client ")
-                                && a.kind().equals(SecurityAlarms.REQUEST))
+                                && a.kind().equals(SecurityAlarmSink.REQUEST))
                 .mapToLong(SecurityAlarmLog.Alarm::count)
                 .sum();
     }

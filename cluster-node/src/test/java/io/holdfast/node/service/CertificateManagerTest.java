@@ -11,9 +11,9 @@ import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentCertIssuer;
-import io.holdfast.node.init.ClientEnrolment;
+import io.holdfast.node.init.AgentFolderCreator;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
-import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.TestCluster;
@@ -66,7 +66,7 @@ class CertificateManagerTest {
     @BeforeEach
     void node() throws Exception {
         folder = temp.resolve("c");
-        new ClusterInit(InstantSource.system(), new SecureRandom())
+        new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
                 .create(
                         folder,
                         new ClusterPlan(
@@ -153,8 +153,9 @@ class CertificateManagerTest {
 
     private Path enrol(Instant since) throws IOException {
         ClientResource client = TestCluster.client("y", "127.0.0.1:" + freePort(), "");
-        ClientEnrolment.Agents agents =
-                new ClientEnrolment(folder, node.root(), new SecureRandom()).begin(CLIENT, client);
+        AgentFolderCreator.Agents agents =
+                new AgentFolderCreator(folder, node.root(), new SecureRandom())
+                        .begin(CLIENT, client);
         Resource recorded = agents.recorded(client.toResource(CLIENT), since);
         assertThatThrownBy(() -> certify(Site.LOCAL)).isInstanceOf(ApiException.class);
         record.put(recorded);

@@ -3,10 +3,10 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.packages.AttestedStatement;
 import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.agent.packages.VendorKeys;
-import io.holdfast.agent.packages.VendorTrust;
+import io.holdfast.agent.packages.VendorTrustStatement;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.rest.TestPki;
@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Test;
 /** What is said of vendors and methods, on its way into the record. */
 class DestructiveStatementsTest {
     private final TlsMaterial ada = new TestPki(UUID.randomUUID()).of("operator", "ada");
-    private final VendorTrust trust =
-            new VendorTrust("acme", 1, List.of(VendorKeys.generate().getPublic()));
+    private final VendorTrustStatement trust =
+            new VendorTrustStatement("acme", 1, List.of(VendorKeys.generate().getPublic()));
 
-    private ResourceView signed(VendorTrust statement) {
+    private ResourceView signed(VendorTrustStatement statement) {
         return ResourceView.of(
-                AttestedStatement.sign(statement, ada).toResource(), StateCommand.ANY_VERSION);
+                SignedAdminStatement.sign(statement, ada).toResource(), StateCommand.ANY_VERSION);
     }
 
     private static List<String> harm(ClusterState state, ResourceView put) {
@@ -52,7 +52,7 @@ class DestructiveStatementsTest {
                 .asString()
                 .contains("as root", "vendor acme");
         assertThat(harm(after, signed(trust))).isEmpty();
-        assertThat(harm(after, signed(new VendorTrust("acme", 2, List.of())))).hasSize(1);
+        assertThat(harm(after, signed(new VendorTrustStatement("acme", 2, List.of())))).hasSize(1);
     }
 
     @Test
@@ -64,7 +64,7 @@ class DestructiveStatementsTest {
     private static List<String> warnings(TestCluster cluster, String sources) {
         StateQueries before = cluster.lookup();
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", sources));
-        return ProtectionDowngrades.of(before, cluster.lookup());
+        return ProtectionDowngradeFinder.of(before, cluster.lookup());
     }
 
     @Test
@@ -86,11 +86,11 @@ class DestructiveStatementsTest {
                                         one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
                         .staged(one, 100, List.of())
                         .at(Instant.EPOCH);
-        cluster.put(AttestedStatement.sign(tar, ada).toResource());
+        cluster.put(SignedAdminStatement.sign(tar, ada).toResource());
         assertThat(warnings(cluster, "tar:///srv")).isEmpty();
         StateQueries before = cluster.lookup();
-        cluster.put(AttestedStatement.sign(tar.without(List.of(one)), ada).toResource());
-        assertThat(ProtectionDowngrades.of(before, cluster.lookup()))
+        cluster.put(SignedAdminStatement.sign(tar.without(List.of(one)), ada).toResource());
+        assertThat(ProtectionDowngradeFinder.of(before, cluster.lookup()))
                 .singleElement()
                 .asString()
                 .contains("method 'tar'");

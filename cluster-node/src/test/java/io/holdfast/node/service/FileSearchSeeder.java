@@ -12,7 +12,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.init.ResourceSeedFile;
@@ -81,7 +81,7 @@ public final class FileSearchSeeder {
                         + device.location()
                         + "/"
                         + keys.client();
-        String catalog = MbrBoot.read(cluster.resolve("mbr.json")).defaultCatalog();
+        String catalog = MbrNodeBootstrap.read(cluster.resolve("mbr.json")).defaultCatalog();
         UUID session = UUID.randomUUID();
         Random random = new Random(1);
         try (FolderChunkStore store =

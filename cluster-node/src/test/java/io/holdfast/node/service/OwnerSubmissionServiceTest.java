@@ -161,7 +161,7 @@ class OwnerSubmissionServiceTest {
 
     private List<String> needs() {
         return HealthChecks.of(
-                        OwnerHealthFacts.of(cluster.state(), clock.instant()).toList(),
+                        OwnerHealthCollector.of(cluster.state(), clock.instant()).toList(),
                         cluster.now())
                 .stream()
                 .map(need -> need.kind() + " " + need.subject())
@@ -204,7 +204,7 @@ class OwnerSubmissionServiceTest {
         StateQueries before = cluster.lookup();
         owner("finance", "adda");
         cluster.set(CRIT, Map.of("owner", "finnace"));
-        assertThat(ProtectionDowngrades.of(before, cluster.lookup()))
+        assertThat(ProtectionDowngradeFinder.of(before, cluster.lookup()))
                 .containsExactly(
                         "Client crit: there is no owner finnace, so nobody sees it in the portal.",
                         "Owner finance: adda is not a user of the role data-owner, and cannot sign in for it.");

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientVisibleFrames {
     /** What a store lends to a view, for one session. Each frame that is found is pinned for it. */
-    public interface Frames extends CompletenessProof.StoredFrames {
+    public interface Frames extends PieceCompletenessVerifier.StoredFrames {
         /**
          * Appends a DATA or NODE frame, unless the store holds it.
          *
@@ -215,7 +215,7 @@ public final class ClientVisibleFrames {
     public synchronized BitSet missing(List<ChunkId> ids) throws IOException {
         walk();
         BitSet missing = new BitSet(ids.size());
-        MissingFrames lookups = new MissingFrames(frames, this::knows);
+        MissingFrameCollector lookups = new MissingFrameCollector(frames, this::knows);
         for (int i = 0; i < ids.size(); i++) {
             missing.set(i, lookups.require(ids.get(i)) < 0);
         }
@@ -262,15 +262,16 @@ public final class ClientVisibleFrames {
     }
 
     /** This member's part of the proof that all below a root is in the views of a pool, and durable. */
-    public synchronized PoolShareProof.Answer prove(ChunkId root, PoolShareProof.Request question)
-            throws IOException {
+    public synchronized PoolShareVerifier.Answer prove(
+            ChunkId root, PoolShareVerifier.Request question) throws IOException {
         walk();
-        return PoolShareProof.walk(root, frames, new MissingFrames(frames, this::knows), question);
+        return PoolShareVerifier.walk(
+                root, frames, new MissingFrameCollector(frames, this::knows), question);
     }
 
     private List<ChunkId> lacking(ChunkId root) throws IOException {
         walk();
-        MissingFrames missing = new MissingFrames(frames, this::knows);
+        MissingFrameCollector missing = new MissingFrameCollector(frames, this::knows);
         // What the pieces reach was seen to be there; if something is not any more, look again.
         boolean proven = !pooled && whole && generation == frames.generation();
         int top = missing.require(root);

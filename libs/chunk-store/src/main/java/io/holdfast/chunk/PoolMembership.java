@@ -12,7 +12,7 @@ public interface PoolMembership {
     PoolMembership NONE = (_, _) -> new Alone(_ -> false);
 
     /** Called before each mark, with the pieces that are not roots. May fetch roots that only other members have. */
-    Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException;
+    Marking beforeMark(Set<ChunkId> expired, EndedJobPieces ended) throws IOException;
 
     /** Whether the store is currently in a pool. */
     default boolean isPooled() {

@@ -8,12 +8,12 @@ import java.util.function.Consumer;
  * visits. Not thread-safe.
  */
 public final class StoredFrameWalker {
-    private final CompletenessProof.StoredFrames store;
+    private final PieceCompletenessVerifier.StoredFrames store;
     private final FrameSet seen = new FrameSet();
     private final MarkQueue waiting = new MarkQueue();
 
     /** With nothing to visit yet. */
-    public StoredFrameWalker(CompletenessProof.StoredFrames store) {
+    public StoredFrameWalker(PieceCompletenessVerifier.StoredFrames store) {
         this.store = store;
     }
 

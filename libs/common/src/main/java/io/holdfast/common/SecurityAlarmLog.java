@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Keeps a process's security alarms in memory: the count and latest occurrence per subject and kind. Holds at most
  * {@value #MAX_ALARMS}, evicting the least recently raised. New alarms are logged immediately, repeats once a minute. Thread-safe.
  */
-public final class SecurityAlarmLog implements SecurityAlarms {
+public final class SecurityAlarmLog implements SecurityAlarmSink {
     /** How many subjects and kinds are kept. */
     public static final int MAX_ALARMS = 256;
 

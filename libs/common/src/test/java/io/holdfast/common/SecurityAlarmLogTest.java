@@ -16,22 +16,22 @@ final class SecurityAlarmLogTest {
 
     @Test
     void repeatedOnesAreCountedAndTheLastIsKept() {
-        alarms.raise("agent 7", SecurityAlarms.WRONG_IDENTITY, "first");
+        alarms.raise("agent 7", SecurityAlarmSink.WRONG_IDENTITY, "first");
         now.set(NOON.plusSeconds(5));
-        alarms.raise("agent 7", SecurityAlarms.WRONG_IDENTITY, "second\nline");
-        alarms.raise("node d1", SecurityAlarms.WRONG_IDENTITY, "another");
+        alarms.raise("agent 7", SecurityAlarmSink.WRONG_IDENTITY, "second\nline");
+        alarms.raise("node d1", SecurityAlarmSink.WRONG_IDENTITY, "another");
 
         assertThat(alarms.alarms())
                 .containsExactly(
                         new SecurityAlarmLog.Alarm(
                                 "client victim",
-                                SecurityAlarms.WRONG_IDENTITY,
+                                SecurityAlarmSink.WRONG_IDENTITY,
                                 2,
                                 NOON.plusSeconds(5),
                                 "second line"),
                         new SecurityAlarmLog.Alarm(
                                 "node d1",
-                                SecurityAlarms.WRONG_IDENTITY,
+                                SecurityAlarmSink.WRONG_IDENTITY,
                                 1,
                                 NOON.plusSeconds(5),
                                 "another"));
@@ -41,16 +41,19 @@ final class SecurityAlarmLogTest {
     void alarmsOfSeveralNodesAreSummed() {
         Instant later = NOON.plusSeconds(5);
         var here =
-                new SecurityAlarmLog.Alarm("client evil", SecurityAlarms.TICKET, 2, NOON, "here");
+                new SecurityAlarmLog.Alarm(
+                        "client evil", SecurityAlarmSink.TICKET, 2, NOON, "here");
         var there =
-                new SecurityAlarmLog.Alarm("client evil", SecurityAlarms.TICKET, 3, later, "there");
+                new SecurityAlarmLog.Alarm(
+                        "client evil", SecurityAlarmSink.TICKET, 3, later, "there");
         var other =
-                new SecurityAlarmLog.Alarm("client evil", SecurityAlarms.REQUEST, 1, NOON, "other");
+                new SecurityAlarmLog.Alarm(
+                        "client evil", SecurityAlarmSink.REQUEST, 1, NOON, "other");
 
         assertThat(SecurityAlarmLog.sum(Stream.of(other, there, here)))
                 .containsExactly(
                         new SecurityAlarmLog.Alarm(
-                                "client evil", SecurityAlarms.TICKET, 5, later, "there"),
+                                "client evil", SecurityAlarmSink.TICKET, 5, later, "there"),
                         other);
     }
 
@@ -58,7 +61,7 @@ final class SecurityAlarmLogTest {
     void theirNumberAndLengthAreBounded() {
         for (int i = 0; i <= SecurityAlarmLog.MAX_ALARMS; i++) {
             now.set(NOON.plusSeconds(i));
-            alarms.raise("node " + i, SecurityAlarms.TICKET, "x".repeat(10_000));
+            alarms.raise("node " + i, SecurityAlarmSink.TICKET, "x".repeat(10_000));
         }
 
         assertThat(alarms.alarms())

@@ -3,7 +3,7 @@ package io.holdfast.agent.child;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.agent.MethodHost;
 import io.holdfast.agent.database.DatabaseMethods;
-import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.agent.files.RestoreSpaceBudget;
 import io.holdfast.agent.files.RestoreVerifier;
 import io.holdfast.agent.files.VolumeMethod;
@@ -106,7 +106,7 @@ public final class ChildMain {
             RestoreVerifier.logDifferences(
                     keys, key, header, Path.of(task.getCompare().getTarget()), storage, monitor);
         } else {
-            new ListJob(key, storage, entry -> tell(FromChild.newBuilder().setEntry(entry)))
+            new PieceListingJob(key, storage, entry -> tell(FromChild.newBuilder().setEntry(entry)))
                     .run(header, task.getListing().getPath(), task.getListing().getRecursive());
         }
         return Outcome.newBuilder();
@@ -161,7 +161,7 @@ public final class ChildMain {
         Failure.Builder failure =
                 Failure.newBuilder().setMessage(cut(String.valueOf(thrown.getMessage())));
         return switch (thrown) {
-            case ListJob.NotFound _ -> failure.setKind(Failure.Kind.NO_SUCH_PATH);
+            case PieceListingJob.NotFound _ -> failure.setKind(Failure.Kind.NO_SUCH_PATH);
             case StoreException.Corrupt _ -> failure.setKind(Failure.Kind.CORRUPT);
             case IOException _ -> failure;
             case Throwable _ when monitor.isCancelled() ->

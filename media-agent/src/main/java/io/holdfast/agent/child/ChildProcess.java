@@ -1,7 +1,7 @@
 package io.holdfast.agent.child;
 
 import io.holdfast.agent.MethodHost;
-import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -134,7 +134,8 @@ final class ChildProcess implements AutoCloseable {
         return relay.failure(message)
                 .orElseGet(() ->
                         switch (failure.getKind()) {
-                            case NO_SUCH_PATH -> new ListJob.NotFound(task.getListing().getPath());
+                            case NO_SUCH_PATH ->
+                                    new PieceListingJob.NotFound(task.getListing().getPath());
                             case CORRUPT -> new StoreException.Corrupt(message);
                             case FAILED, UNRECOGNIZED -> new JobFailed(message);
                         });

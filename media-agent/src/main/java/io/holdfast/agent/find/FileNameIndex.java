@@ -223,7 +223,7 @@ public final class FileNameIndex implements AutoCloseable {
     private void add(DesiredState now, List<ChunkId> pieces, FrameSource session)
             throws IOException {
         SubfolderPrefetcher ahead =
-                read(old -> new SubfolderPrefetcher(session, new IndexFile.Reader(old)));
+                read(old -> new SubfolderPrefetcher(session, new FileNameIndexFormat.Reader(old)));
         Map<ChunkId, PieceReader> readers = new LinkedHashMap<>();
         try {
             for (ChunkId piece : pieces) {
@@ -249,7 +249,7 @@ public final class FileNameIndex implements AutoCloseable {
                 var _ =
                         read(old -> {
                             IndexMerge.run(
-                                    new IndexFile.Reader(old),
+                                    new FileNameIndexFormat.Reader(old),
                                     now.pieces.keySet(),
                                     added,
                                     ahead,
@@ -288,7 +288,7 @@ public final class FileNameIndex implements AutoCloseable {
     private Set<ChunkId> indexed(boolean verifyAll) throws IOException {
         try {
             return read(plain -> {
-                Set<ChunkId> pieces = new IndexFile.Reader(plain).slots().keySet();
+                Set<ChunkId> pieces = new FileNameIndexFormat.Reader(plain).slots().keySet();
                 if (verifyAll) {
                     plain.transferTo(OutputStream.nullOutputStream());
                 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param content {@link ManifestEntry#contentId}; 0 for a folder
  * @param node of a folder; null for others
- * @param slots the pieces that have it, by their slots in the {@link IndexFile}; changed while pieces are merged in
+ * @param slots the pieces that have it, by their slots in the {@link FileNameIndexFormat}; changed while pieces are merged in
  */
 record FileVersion(
         ManifestEntry.Type type,
@@ -85,7 +85,7 @@ record FileVersion(
         CodedInputStream in = CodedInputStream.newInstance(bytes);
         List<FileVersion> versions = new ArrayList<>(2);
         while (!in.isAtEnd()) {
-            ManifestEntry.Type type = TYPES.get(IndexFile.number(in, TYPES.size() - 1));
+            ManifestEntry.Type type = TYPES.get(FileNameIndexFormat.number(in, TYPES.size() - 1));
             FileVersion version =
                     new FileVersion(
                             type,
@@ -98,8 +98,8 @@ record FileVersion(
                                     : null,
                             new BitSet());
             int end;
-            while ((end = IndexFile.number(in, JobTickets.MAX_PIECES)) > 0) {
-                version.slots.set(IndexFile.number(in, end), end);
+            while ((end = FileNameIndexFormat.number(in, JobTickets.MAX_PIECES)) > 0) {
+                version.slots.set(FileNameIndexFormat.number(in, end), end);
             }
             versions.add(version);
         }

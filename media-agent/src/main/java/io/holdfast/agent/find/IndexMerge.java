@@ -39,7 +39,7 @@ final class IndexMerge {
     private static final int ROWS_BETWEEN_CHECKS = 4096;
 
     private final PriorityQueue<Cursor> cursors =
-            new PriorityQueue<>((a, b) -> IndexFile.compare(a.path, b.path));
+            new PriorityQueue<>((a, b) -> FileNameIndexFormat.compare(a.path, b.path));
     private final Deque<Known> known = new ArrayDeque<>();
     private final BitSet kept = new BitSet();
     private final SubfolderPrefetcher ahead;
@@ -86,7 +86,7 @@ final class IndexMerge {
      * @param ahead what those read from
      */
     static void run(
-            IndexFile.Reader old,
+            FileNameIndexFormat.Reader old,
             Set<ChunkId> alive,
             Map<ChunkId, PieceReader> added,
             SubfolderPrefetcher ahead,
@@ -104,7 +104,7 @@ final class IndexMerge {
             merge.begin(piece.getValue(), slot);
         }
         try {
-            merge.rows(old, new IndexFile.Writer(target, slots), check);
+            merge.rows(old, new FileNameIndexFormat.Writer(target, slots), check);
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
@@ -118,7 +118,8 @@ final class IndexMerge {
         hold(new Cursor(source, root, piece, slots, null, root.memory()));
     }
 
-    private void rows(IndexFile.Reader old, IndexFile.Writer out, Check check) throws IOException {
+    private void rows(FileNameIndexFormat.Reader old, FileNameIndexFormat.Writer out, Check check)
+            throws IOException {
         byte[] oldPath = old.next() ? old.path() : null;
         for (long paths = 0; oldPath != null || !cursors.isEmpty(); paths++) {
             if (paths % ROWS_BETWEEN_CHECKS == 0) {
@@ -126,7 +127,7 @@ final class IndexMerge {
             }
             if (oldPath != null
                     && (cursors.isEmpty()
-                            || IndexFile.compare(oldPath, cursors.element().path) <= 0)) {
+                            || FileNameIndexFormat.compare(oldPath, cursors.element().path) <= 0)) {
                 out.row(oldPath, merged(oldPath, FileVersion.parse(old.versions())));
                 oldPath = old.next() ? old.path() : null;
             } else {
@@ -187,7 +188,8 @@ final class IndexMerge {
         List<Known> same = new ArrayList<>();
         Map<ChunkId, BitSet> sharing = new HashMap<>();
         for (Cursor cursor : here) {
-            if (cursor.entry.subtree().isEmpty() || path.length > IndexFile.MAX_FOLDER_BYTES) {
+            if (cursor.entry.subtree().isEmpty()
+                    || path.length > FileNameIndexFormat.MAX_FOLDER_BYTES) {
                 continue;
             }
             ChunkId node = cursor.entry.subtree().get().id();
@@ -236,7 +238,7 @@ final class IndexMerge {
 
     private void hold(Cursor cursor) throws JobFailed {
         heldBytes += cursor.bytes;
-        if (heldBytes > MAX_HELD_BYTES || cursor.path.length > IndexFile.MAX_PATH_BYTES) {
+        if (heldBytes > MAX_HELD_BYTES || cursor.path.length > FileNameIndexFormat.MAX_PATH_BYTES) {
             throw new JobFailed(
                     "A backup has too many large nested folders, or too long a name, to be indexed");
         }

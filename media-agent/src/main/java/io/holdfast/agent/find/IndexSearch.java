@@ -1,7 +1,7 @@
 package io.holdfast.agent.find;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.orders.NamePattern;
+import io.holdfast.agent.orders.FileNameSearchPattern;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.FindSummary;
 import io.holdfast.agent.proto.v1.FoundPath;
@@ -28,9 +28,9 @@ public final class IndexSearch {
             Comparator.comparing(Hit::fit)
                     .reversed()
                     .thenComparingLong(Hit::mtimeMicros)
-                    .thenComparing(Hit::path, (a, b) -> IndexFile.compare(b, a));
+                    .thenComparing(Hit::path, (a, b) -> FileNameIndexFormat.compare(b, a));
 
-    private final IndexFile.Reader index;
+    private final FileNameIndexFormat.Reader index;
     private final int limit;
     private final BitSet slots = new BitSet();
     private final BitSet searched = new BitSet();
@@ -42,15 +42,16 @@ public final class IndexSearch {
     private long heldBytes;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Hit(byte[] path, NamePattern.Fit fit, long mtimeMicros, byte[] versions) {
+    private record Hit(
+            byte[] path, FileNameSearchPattern.Fit fit, long mtimeMicros, byte[] versions) {
         int bytes() {
             return path.length + versions.length;
         }
     }
 
-    private IndexSearch(IndexFile.Reader index, FindOrder order) {
+    private IndexSearch(FileNameIndexFormat.Reader index, FindOrder order) {
         this.index = index;
-        this.limit = Math.clamp(order.getLimit(), 1, NamePattern.MAX_PATHS);
+        this.limit = Math.clamp(order.getLimit(), 1, FileNameSearchPattern.MAX_PATHS);
         List<ChunkId> pieces = WireCodec.chunkIds(order.getPieces(), JobTickets.MAX_PIECES);
         for (int place = 0; place < pieces.size(); place++) {
             Integer slot = index.slots().get(pieces.get(place));
@@ -72,12 +73,12 @@ public final class IndexSearch {
      * @throws IOException when they are none
      */
     public static Result run(InputStream plain, FindOrder order) throws IOException {
-        IndexSearch search = new IndexSearch(new IndexFile.Reader(plain), order);
+        IndexSearch search = new IndexSearch(new FileNameIndexFormat.Reader(plain), order);
         FindSummary.Builder summary =
                 FindSummary.newBuilder()
                         .setSearched(ByteString.copyFrom(search.searched.toByteArray()));
         if (!order.getPattern().isEmpty()) {
-            search.scan(NamePattern.judge(order.getPattern(), order.getExact()), summary);
+            search.scan(FileNameSearchPattern.judge(order.getPattern(), order.getExact()), summary);
         }
         List<FoundPath> paths = new ArrayList<>();
         while (!search.best.isEmpty()) {
@@ -86,15 +87,16 @@ public final class IndexSearch {
         return new Result(summary.build(), paths.reversed());
     }
 
-    private void scan(Function<byte[], NamePattern.Fit> judge, FindSummary.Builder summary)
+    private void scan(
+            Function<byte[], FileNameSearchPattern.Fit> judge, FindSummary.Builder summary)
             throws IOException {
         while (index.next()) {
             byte[] path = index.path();
-            NamePattern.Fit fit = judge.apply(path);
-            if (fit != NamePattern.Fit.NOT && offer(path, fit)) {
+            FileNameSearchPattern.Fit fit = judge.apply(path);
+            if (fit != FileNameSearchPattern.Fit.NOT && offer(path, fit)) {
                 summary.setPaths(summary.getPaths() + 1);
             }
-            if (path.length > IndexFile.MAX_FOLDER_BYTES
+            if (path.length > FileNameIndexFormat.MAX_FOLDER_BYTES
                     && wanted(index.versions()).stream().anyMatch(v -> v.node() != null)) {
                 summary.setTooDeep(true);
             }
@@ -102,7 +104,7 @@ public final class IndexSearch {
     }
 
     /** False when none of the searched pieces has the path. */
-    private boolean offer(byte[] path, NamePattern.Fit fit) throws IOException {
+    private boolean offer(byte[] path, FileNameSearchPattern.Fit fit) throws IOException {
         List<FileVersion> versions = wanted(index.versions());
         if (versions.isEmpty()) {
             return false;
@@ -137,7 +139,7 @@ public final class IndexSearch {
                         versions.stream()
                                 .map(this::told)
                                 .sorted(Comparator.comparingInt(FoundVersion::getNewest))
-                                .limit(NamePattern.MAX_VERSIONS)
+                                .limit(FileNameSearchPattern.MAX_VERSIONS)
                                 .toList())
                 .build();
     }

@@ -37,7 +37,7 @@ final class SubfolderPrefetcher implements FrameSource {
     private long fetchedBytes;
 
     /** @param old read to its end: the folders that it has will not be needed */
-    SubfolderPrefetcher(FrameSource storage, IndexFile.Reader old) throws IOException {
+    SubfolderPrefetcher(FrameSource storage, FileNameIndexFormat.Reader old) throws IOException {
         this.storage = storage;
         while (old.next()) {
             for (FileVersion version : FileVersion.parse(old.versions())) {

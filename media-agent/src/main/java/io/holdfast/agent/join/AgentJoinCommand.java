@@ -5,7 +5,7 @@ import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -117,7 +117,7 @@ public final class AgentJoinCommand {
         } catch (IOException | FormatException e) {
             String message =
                     e instanceof AccessDeniedException denied
-                            ? FileAccessCheck.explain(denied)
+                            ? UnreadableFileExplainer.explain(denied)
                             : ErrorText.of(e);
             err.println(message);
             if (json) {
@@ -135,9 +135,9 @@ public final class AgentJoinCommand {
         if (named != null && !named.isBlank()) {
             return Path.of(named);
         }
-        return FileAccessCheck.isRoot()
-                ? AgentStarter.OF_UNITS
-                : FileAccessCheck.home().resolve(".local/state/holdfast-agent");
+        return UnreadableFileExplainer.isRoot()
+                ? JoinedAgentStarter.OF_UNITS
+                : UnreadableFileExplainer.home().resolve(".local/state/holdfast-agent");
     }
 
     /** What an operator seals for an agent. */
@@ -193,7 +193,7 @@ public final class AgentJoinCommand {
                             .getBytes(StandardCharsets.UTF_8));
         }
         DurableFile.syncParent(home);
-        AgentStarter program = new AgentStarter(home, tls);
+        JoinedAgentStarter program = new JoinedAgentStarter(home, tls);
         String runs = start ? program.start() : "Start it: " + program.byHand();
         return new Joined(
                 parcel.string("client"),

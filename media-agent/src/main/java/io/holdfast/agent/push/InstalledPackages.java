@@ -3,11 +3,11 @@ package io.holdfast.agent.push;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.files.TreeRemoval;
-import io.holdfast.agent.packages.AttestedStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
 import io.holdfast.agent.packages.PackageManifest;
-import io.holdfast.agent.packages.VendorTrust;
+import io.holdfast.agent.packages.SignedAdminStatement;
+import io.holdfast.agent.packages.VendorTrustStatement;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The installed packages in an agent's folder {@code methods}. Every change is durable when it returns. The {@link AgentLauncher}
+ * The installed packages in an agent's folder {@code methods}. Every change is durable when it returns. The {@link PushedAgentLauncher}
  * of an older release reads this folder too, so its form stays. Not thread-safe.
  *
  * <pre>
@@ -46,7 +46,7 @@ final class InstalledPackages {
     private static final Logger log = LoggerFactory.getLogger(InstalledPackages.class);
 
     private final Path home;
-    private final Map<String, AttestedStatement> statements = new TreeMap<>();
+    private final Map<String, SignedAdminStatement> statements = new TreeMap<>();
     private final Map<String, List<Unpacked>> methods = new TreeMap<>();
 
     /** A package on this disk. */
@@ -57,7 +57,7 @@ final class InstalledPackages {
         this.home = home(dataDir);
         for (Path file : files("statements")) {
             try {
-                AttestedStatement one = AttestedStatement.parse(Files.readString(file));
+                SignedAdminStatement one = SignedAdminStatement.parse(Files.readString(file));
                 statements.put(one.statement().subject(), one);
             } catch (IOException | FormatException e) {
                 log.warn("{} is skipped: {}", file, e.getMessage());
@@ -112,11 +112,11 @@ final class InstalledPackages {
 
     // ---------------------------------------------------------------- statements
 
-    Collection<AttestedStatement> statements() {
+    Collection<SignedAdminStatement> statements() {
         return statements.values();
     }
 
-    Optional<AttestedStatement> statement(Resource.Type type, String name) {
+    Optional<SignedAdminStatement> statement(Resource.Type type, String name) {
         return Optional.ofNullable(statements.get(type.word() + " " + name));
     }
 
@@ -128,11 +128,11 @@ final class InstalledPackages {
 
     List<PublicKey> keys(String vendor) {
         return statement(Resource.Type.VENDOR, vendor)
-                .map(one -> ((VendorTrust) one.statement()).keys())
+                .map(one -> ((VendorTrustStatement) one.statement()).keys())
                 .orElse(List.of());
     }
 
-    void keep(AttestedStatement one) throws IOException {
+    void keep(SignedAdminStatement one) throws IOException {
         String subject = one.statement().subject();
         DurableFile.write(place("statements", subject), one.print().getBytes(UTF_8));
         statements.put(subject, one);

@@ -8,7 +8,7 @@ import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobThreads;
+import io.holdfast.agent.piece.JobThreadJoiner;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
@@ -155,7 +155,7 @@ final class PackageProgramMethod implements StreamMethod {
             Uninterruptibles.joinUninterruptibly(reading, LOOK);
         }
         if (ended.state() == Future.State.FAILED) {
-            JobThreads.rethrow(ended.exceptionNow());
+            JobThreadJoiner.rethrow(ended.exceptionNow());
         }
     }
 

@@ -5,11 +5,11 @@ import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.packages.AdminStatement;
-import io.holdfast.agent.packages.AttestedStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
-import io.holdfast.agent.packages.PackageFolder;
+import io.holdfast.agent.packages.PackageFileStore;
 import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.agent.proto.v1.PushReply;
 import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
@@ -66,13 +66,13 @@ public final class PackageReceiver {
     private final Jobs jobs;
     private final String client;
     private final InstalledPackages installed;
-    private final PackageFolder incoming;
+    private final PackageFileStore incoming;
 
     /** The packages whose methods serve, by name. */
     private final Map<String, Unpacked> serving = new HashMap<>();
 
     private final Map<String, Method> loaded = new HashMap<>();
-    private Optional<AgentLauncher.Supervised> ward = Optional.empty();
+    private Optional<PushedAgentLauncher.Supervised> ward = Optional.empty();
     private boolean waitsForJobs;
     private boolean restarts;
 
@@ -86,7 +86,7 @@ public final class PackageReceiver {
         this.client = tls.identity().id();
         this.installed = new InstalledPackages(host.dataDir());
         this.incoming =
-                new PackageFolder(InstalledPackages.home(host.dataDir()).resolve("incoming"));
+                new PackageFileStore(InstalledPackages.home(host.dataDir()).resolve("incoming"));
         if (!installed.statements().isEmpty()) {
             TreeRemoval.remove(PackageProgramMethod.scratch(host));
             settle();
@@ -94,12 +94,12 @@ public final class PackageReceiver {
     }
 
     /** Lets the agent be replaced: a launcher starts whichever one is installed. */
-    public synchronized void replacedBy(AgentLauncher.Supervised launcher) {
+    public synchronized void replacedBy(PushedAgentLauncher.Supervised launcher) {
         ward = Optional.of(launcher);
     }
 
     private String running() {
-        return ward.map(AgentLauncher.Supervised::sha256).orElse("");
+        return ward.map(PushedAgentLauncher.Supervised::sha256).orElse("");
     }
 
     // ---------------------------------------------------------------- steps 1 and 2
@@ -122,7 +122,7 @@ public final class PackageReceiver {
             Optional.ofNullable(serving.get(name)).ifPresent(one -> reply.setSha256(one.sha256()));
         }
         return reply.setPlatform(PackageManifest.platform())
-                .setStatementsDigest(AttestedStatement.digest(installed.statements()))
+                .setStatementsDigest(SignedAdminStatement.digest(installed.statements()))
                 .addAllInstalled(installed.names())
                 .setRestarts(restarts)
                 .build();
@@ -136,17 +136,17 @@ public final class PackageReceiver {
 
     /** @return why some were refused */
     private List<String> learn(List<SignedStatement> told) throws IOException {
-        if (told.size() > AttestedStatement.STATEMENTS_AT_ONCE) {
+        if (told.size() > SignedAdminStatement.STATEMENTS_AT_ONCE) {
             throw RpcErrors.refused(
                     "Refused " + told.size() + " statements",
-                    "Send " + AttestedStatement.STATEMENTS_AT_ONCE + " at once");
+                    "Send " + SignedAdminStatement.STATEMENTS_AT_ONCE + " at once");
         }
         List<String> refused = new ArrayList<>();
         boolean news = false;
         for (SignedStatement wire : told) {
             String subject = "something";
             try {
-                AttestedStatement one = AttestedStatement.of(wire);
+                SignedAdminStatement one = SignedAdminStatement.of(wire);
                 subject = one.statement().subject();
                 news |= learn(one);
             } catch (GeneralSecurityException | FormatException e) {
@@ -162,14 +162,14 @@ public final class PackageReceiver {
         return refused;
     }
 
-    private boolean learn(AttestedStatement one) throws GeneralSecurityException, IOException {
+    private boolean learn(SignedAdminStatement one) throws GeneralSecurityException, IOException {
         AdminStatement said = one.statement();
-        Optional<AttestedStatement> held = installed.statement(said.type(), said.name());
+        Optional<SignedAdminStatement> held = installed.statement(said.type(), said.name());
         if (held.equals(Optional.of(one))) {
             return false;
         }
         PeerIdentity signer = one.verify(tls);
-        boolean signedAnew = held.map(AttestedStatement::statement).equals(Optional.of(said));
+        boolean signedAnew = held.map(SignedAdminStatement::statement).equals(Optional.of(said));
         if (!signedAnew && held.filter(h -> h.statement().millis() >= said.millis()).isPresent()) {
             throw new GeneralSecurityException("this agent knows a later statement");
         }

@@ -1,7 +1,7 @@
 package io.holdfast.agent.service;
 
 import io.holdfast.agent.config.ClientKeysFile;
-import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.DomainMoveTerms;
 import io.holdfast.chunk.ClientKeys;
@@ -44,11 +44,11 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
      */
     synchronized void follow(DomainMove move, TlsMaterial tls)
             throws GeneralSecurityException, IOException {
-        DomainMoveTerms terms = DomainMoveOrders.terms(move);
+        DomainMoveTerms terms = DomainMoveOrderCrypto.terms(move);
         if (terms.getDomain().equals(WireCodec.bytes(keys.domain()))) {
             return;
         }
-        ClientKeys moved = DomainMoveOrders.follow(move, keys, tls);
+        ClientKeys moved = DomainMoveOrderCrypto.follow(move, keys, tls);
         if (terms.getNumber() < lastMove()) {
             throw new GeneralSecurityException("it has followed a later move");
         }

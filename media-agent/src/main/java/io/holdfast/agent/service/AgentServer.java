@@ -3,13 +3,13 @@ package io.holdfast.agent.service;
 import io.holdfast.agent.AgentMain;
 import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.join.AgentJoinCommand;
-import io.holdfast.agent.push.AgentLauncher;
-import io.holdfast.agent.settings.SettingsService;
-import io.holdfast.common.BindAddress;
+import io.holdfast.agent.push.PushedAgentLauncher;
+import io.holdfast.agent.settings.DeviceSettingsService;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.ErrorText;
-import io.holdfast.common.FileAccessCheck;
 import io.holdfast.common.SecurityAlarmLog;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Release;
@@ -75,10 +75,10 @@ public final class AgentServer implements AgentMain.Program {
         }
         try {
             LegacyIdentityDetector.refuse(config.identityDir(), "The agent of " + args[1]);
-            return new AgentLauncher(Path.of(args[1]), config.dataDir(), out)
+            return new PushedAgentLauncher(Path.of(args[1]), config.dataDir(), out)
                     .run((version, sha256) -> serve(config, version, sha256, out));
         } catch (AccessDeniedException e) {
-            err.println("holdfast agent: " + FileAccessCheck.explain(e));
+            err.println("holdfast agent: " + UnreadableFileExplainer.explain(e));
             return 1;
         } catch (IOException e) {
             err.println("holdfast agent: " + ErrorText.of(e));
@@ -97,7 +97,8 @@ public final class AgentServer implements AgentMain.Program {
                 start(
                         config,
                         version,
-                        Optional.of(new AgentLauncher.Supervised(sha256, makesWay::countDown)));
+                        Optional.of(
+                                new PushedAgentLauncher.Supervised(sha256, makesWay::countDown)));
         Thread stop = new Thread(agent::close, "stop");
         try (agent) {
             Runtime.getRuntime().addShutdownHook(stop);
@@ -107,7 +108,7 @@ public final class AgentServer implements AgentMain.Program {
             makesWay.await();
         }
         Runtime.getRuntime().removeShutdownHook(stop);
-        return AgentLauncher.AGAIN;
+        return PushedAgentLauncher.AGAIN;
     }
 
     /** A running agent. Thread-safe. */
@@ -171,7 +172,7 @@ public final class AgentServer implements AgentMain.Program {
     }
 
     private static Agent start(
-            AgentConfig config, String version, Optional<AgentLauncher.Supervised> ward)
+            AgentConfig config, String version, Optional<PushedAgentLauncher.Supervised> ward)
             throws IOException {
         TlsMaterial tls = TlsMaterial.load(config.identityDir());
         PeerIdentity identity = tls.identity();
@@ -187,7 +188,7 @@ public final class AgentServer implements AgentMain.Program {
         }
         Files.createDirectories(config.dataDir());
         FileChannel lock = lock(config.dataDir());
-        SecurityAlarms alarms = new SecurityAlarmLog(InstantSource.system());
+        SecurityAlarmSink alarms = new SecurityAlarmLog(InstantSource.system());
         ChannelCache channels = new ChannelCache(tls, alarms);
         MediaAgentService service = null;
         try {
@@ -229,22 +230,22 @@ public final class AgentServer implements AgentMain.Program {
                             .alarms(alarms)
                             .listen(
                                     new InetSocketAddress(
-                                            BindAddress.host(config.listen().host()),
+                                            BindAddressChooser.host(config.listen().host()),
                                             config.listen().requirePort()))
                             .service(service, MediaAgentService.SERVERS)
                             .service(rehearsal, RehearsalService.ROLES)
                             .service(
-                                    new SettingsService(
+                                    new DeviceSettingsService(
                                             tls,
                                             keys,
                                             new RequestContextCheck(
                                                     identity.cluster(), guard, alarms),
                                             config.dataDir(),
                                             InstantSource.system()),
-                                    SettingsService.ROLES)
+                                    DeviceSettingsService.ROLES)
                             .service(
-                                    new CertificateService(tls, revocations, keys),
-                                    CertificateService.ROLES)
+                                    new CredentialUpdateService(tls, revocations, keys),
+                                    CredentialUpdateService.ROLES)
                             .start();
             return new Agent(identity, config.listen(), host, service, channels, lock);
         } catch (IOException | RuntimeException e) {

@@ -1,9 +1,9 @@
 package io.holdfast.agent.service;
 
-import io.holdfast.agent.child.ChildProcessJobs;
+import io.holdfast.agent.child.ChildProcessJobRunner;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
-import io.holdfast.agent.orders.ReadGrants;
+import io.holdfast.agent.orders.ReadGrantCrypto;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceWriter;
@@ -48,16 +48,16 @@ final class JobTaskFactory {
 
     private final MediaAgentService.Options options;
     private final MethodRegistry methods;
-    private final HookedBackups hooked;
+    private final HookedBackupRunner hooked;
     private final OwnerRestoreFolders copies;
-    private final ChildProcessJobs children;
+    private final ChildProcessJobRunner children;
     private final UploadRateLimiter pace = new UploadRateLimiter(System::nanoTime);
 
     JobTaskFactory(
             MediaAgentService.Options options,
             MethodRegistry methods,
-            HookedBackups hooked,
-            ChildProcessJobs children) {
+            HookedBackupRunner hooked,
+            ChildProcessJobRunner children) {
         this.children = children;
         this.options = options;
         this.methods = methods;
@@ -240,7 +240,7 @@ final class JobTaskFactory {
     /** What opens a piece: the client's own keys, or what another one has granted. */
     PieceKey key(boolean granted, Grant grant) {
         return granted
-                ? ReadGrants.key(grant, options.tls())
+                ? ReadGrantCrypto.key(grant, options.tls())
                 : piece -> piece.open(options.keys().get());
     }
 

@@ -4,17 +4,17 @@ import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.MethodHost;
-import io.holdfast.agent.child.ChildProcessJobs;
+import io.holdfast.agent.child.ChildProcessJobRunner;
 import io.holdfast.agent.database.DatabaseMethods;
 import io.holdfast.agent.files.FilesMethod;
-import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.agent.files.SnapshotMethod;
 import io.holdfast.agent.files.VolumeMethod;
 import io.holdfast.agent.find.FileNameIndex;
 import io.holdfast.agent.find.IndexSearch;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
-import io.holdfast.agent.orders.OwnerPermits;
+import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
@@ -48,7 +48,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -105,7 +105,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final RequestContextCheck check;
     private final JobStateStore book;
     private final JobTaskFactory orders;
-    private final ChildProcessJobs children;
+    private final ChildProcessJobRunner children;
     private final FileNameIndex names;
 
     private final MethodRegistry methods;
@@ -134,7 +134,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             PeerIdentity identity,
             Supplier<Endpoint> listen,
             EpochGuard guard,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             TlsMaterial tls,
             Supplier<ClientKeys> keys,
             BiFunction<Endpoint, String, Channel> storage,
@@ -174,12 +174,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 new MethodHost(
                         options.version(), options.dataDir(), options.workers(), options.clock());
         this.children =
-                new ChildProcessJobs(host, options.tls().folder(), options.childHeapBytes());
+                new ChildProcessJobRunner(host, options.tls().folder(), options.childHeapBytes());
         this.orders =
                 new JobTaskFactory(
                         options,
                         methods,
-                        new HookedBackups(new HookRunner(options.dataDir().resolve("hooks")), book),
+                        new HookedBackupRunner(
+                                new HookRunner(options.dataDir().resolve("hooks")), book),
                         children);
         this.listener = new PackageReceiver(host, options.tls(), methods, new OpenJobs());
     }
@@ -360,7 +361,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     null);
         }
         JobTask work = orders.work(id, order, epoch);
-        book.begin(id, HookedBackups.owed(order));
+        book.begin(id, HookedBackupRunner.owed(order));
         AgentJob job = new AgentJob(id);
         jobs.put(id, job);
         Semaphore turns = order.getRestore().hasGrant() ? runningGranted : running;
@@ -533,7 +534,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                         if (order.hasGrant()) {
                             children.list(order, key, session, stream.monitor, each);
                         } else {
-                            new ListJob(key, session, each)
+                            new PieceListingJob(key, session, each)
                                     .run(header, order.getPath(), order.getRecursive());
                         }
                         stream.complete();
@@ -550,7 +551,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     PeerIdentity.currentIn(SERVERS, "lending a backup");
                     check.accept(order.getContext());
-                    return OwnerPermits.lend(order, options.keys().get(), options.tls());
+                    return OwnerPermitCrypto.lend(order, options.keys().get(), options.tls());
                 });
     }
 
@@ -599,7 +600,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message(unavailable), "", null);
             case RemoteException.Unknown unknown ->
                     RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message(unknown), "", null);
-            case ListJob.NotFound notFound ->
+            case PieceListingJob.NotFound notFound ->
                     RpcErrors.status(ErrorDetail.Code.NOT_FOUND, message(notFound), "", null);
             case JobFailed failed -> RpcErrors.refused(message(failed), "");
             case StoreException store -> store;

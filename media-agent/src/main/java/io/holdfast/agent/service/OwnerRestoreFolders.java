@@ -1,7 +1,7 @@
 package io.holdfast.agent.service;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.holdfast.agent.child.ChildProcessJobs;
+import io.holdfast.agent.child.ChildProcessJobRunner;
 import io.holdfast.agent.database.DumpLoadCheck;
 import io.holdfast.agent.files.RestoreSpaceBudget;
 import io.holdfast.agent.files.RestoreVerifier;
@@ -58,7 +58,7 @@ final class OwnerRestoreFolders {
     private final Path notes;
     private final HookRunner hooks;
     private final DumpLoadCheck dumps;
-    private final ChildProcessJobs children;
+    private final ChildProcessJobRunner children;
     private final ClientKeys keys;
     private final InstantSource clock;
 
@@ -118,7 +118,7 @@ final class OwnerRestoreFolders {
         }
     }
 
-    OwnerRestoreFolders(MediaAgentService.Options options, ChildProcessJobs children) {
+    OwnerRestoreFolders(MediaAgentService.Options options, ChildProcessJobRunner children) {
         this.children = children;
         this.dumps = new DumpLoadCheck(options.dataDir());
         this.notes = options.dataDir().resolve("copies");

@@ -1,6 +1,6 @@
 package io.holdfast.agent.settings;
 
-import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.proto.v1.Grant;
@@ -57,10 +57,10 @@ public final class DeviceSettingsHandler {
         UUID client();
 
         /** The key in its certificate. */
-        GroupRestoreOrders.Agreement key();
+        GroupRestoreOrderCrypto.Agreement key();
 
         /** What an order says. @throws WrongKey unless an operator has signed it */
-        GroupRestoreOrders.Terms verify(GroupOrder order) throws WrongKey;
+        GroupRestoreOrderCrypto.Terms verify(GroupOrder order) throws WrongKey;
 
         /** What opens the piece of an operator's grant. */
         PieceKey open(Grant grant);
@@ -146,7 +146,7 @@ public final class DeviceSettingsHandler {
 
     private WriteSettingsReply ordered(WriteSettingsRequest request, SettingsAdapter adapter)
             throws IOException {
-        GroupRestoreOrders.Terms order;
+        GroupRestoreOrderCrypto.Terms order;
         Reference root;
         try {
             order = trust.verify(request.getGroup().getOrder());
@@ -161,7 +161,7 @@ public final class DeviceSettingsHandler {
         }
         Instant now = clock.instant();
         if (now.isAfter(order.end())
-                || order.end().isAfter(now.plus(GroupRestoreOrders.LIFE).plus(AHEAD))) {
+                || order.end().isAfter(now.plus(GroupRestoreOrderCrypto.LIFE).plus(AHEAD))) {
             throw new IOException(
                     "The request is valid for the seven days until %s, and this device's clock says %s"
                             .formatted(order.end(), now));

@@ -2,7 +2,7 @@ package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.ClientMachine.complete;
 import static io.holdfast.agent.database.ClientMachine.failed;
-import static io.holdfast.agent.database.MariaDbInstance.quoted;
+import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;

@@ -142,7 +142,8 @@ class SameSizeAndTimeTest {
         ChunkId later = jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader();
         for (String name : source.toFile().list()) {
             List<ListEntry> both = new ArrayList<>();
-            ListJob list = new ListJob(found -> found.open(jobs.keys), jobs.storage, both::add);
+            PieceListingJob list =
+                    new PieceListingJob(found -> found.open(jobs.keys), jobs.storage, both::add);
             list.run(clean, name, false);
             list.run(later, name, false);
             assertThat(both.getFirst().getContentId() != both.getLast().getContentId())

@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.files.VolumeMethod;
 import io.holdfast.agent.packages.AdminStatement;
-import io.holdfast.agent.packages.AttestedStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
-import io.holdfast.agent.packages.PackageFolder;
+import io.holdfast.agent.packages.PackageFileStore;
 import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.agent.packages.VendorKeys;
-import io.holdfast.agent.packages.VendorTrust;
+import io.holdfast.agent.packages.VendorTrustStatement;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Method;
@@ -133,15 +133,15 @@ class PushTest {
                         new TestPki().member("operator", "ada"))) {
             assertThat(
                             tell(
-                                            AttestedStatement.sign(trust(acme), thief),
-                                            AttestedStatement.sign(forAll(tar), thief))
+                                            SignedAdminStatement.sign(trust(acme), thief),
+                                            SignedAdminStatement.sign(forAll(tar), thief))
                                     .getRefusedList())
                     .hasSize(2);
         }
-        AttestedStatement honest =
-                AttestedStatement.sign(MethodRollout.none("x").at(Instant.EPOCH), admin);
+        SignedAdminStatement honest =
+                SignedAdminStatement.sign(MethodRollout.none("x").at(Instant.EPOCH), admin);
         assertThat(
-                        tell(AttestedStatement.of(
+                        tell(SignedAdminStatement.of(
                                         honest.wire().toBuilder()
                                                 .setBody(
                                                         ByteString.copyFromUtf8(
@@ -150,7 +150,7 @@ class PushTest {
                                 .getRefused(0))
                 .contains("its signature is not that of");
         assertThat(
-                        tell(AttestedStatement.sign(
+                        tell(SignedAdminStatement.sign(
                                         forAll(tar).at(Instant.now().plusSeconds(3600)), admin))
                                 .getRefused(0))
                 .contains("compare the clocks");
@@ -200,7 +200,7 @@ class PushTest {
         Packed one = script("1.0", "", "echo 1");
         Packed two = script("2.0", "", "echo 2");
         MethodRollout first = forAll(one).with(two.item());
-        AttestedStatement old = say(first);
+        SignedAdminStatement old = say(first);
         say(trust(acme));
         assertRefused(two, "not meant for this client");
         push(one);
@@ -216,7 +216,7 @@ class PushTest {
         assertThat(ask("x").getVersion()).isEqualTo("1.0");
         assertRefused(two, "not meant for this client");
 
-        say(new VendorTrust("acme", ++millis, List.of()));
+        say(new VendorTrustStatement("acme", ++millis, List.of()));
         assertThat(ask("x").getPresent()).isFalse();
         assertThatThrownBy(() -> fixture.run(backup("x", source)))
                 .hasMessageContaining("no method 'x'");
@@ -388,7 +388,9 @@ class PushTest {
             }
             tries("write", () -> Files.createFile(Path.of(location, "new")));
             tries("take memory", () -> new byte[300 << 20]);
-            tries("see the agent", () -> Class.forName("io.holdfast.agent.packages.VendorTrust"));
+            tries(
+                    "see the agent",
+                    () -> Class.forName("io.holdfast.agent.packages.VendorTrustStatement"));
             Files.copy(Path.of(location, "plan"), stream);
         }
 
@@ -521,8 +523,8 @@ class PushTest {
                 file);
     }
 
-    private VendorTrust trust(KeyPair key) {
-        return new VendorTrust("acme", ++millis, List.of(key.getPublic()));
+    private VendorTrustStatement trust(KeyPair key) {
+        return new VendorTrustStatement("acme", ++millis, List.of(key.getPublic()));
     }
 
     private static MethodRollout forAll(Packed packed) {
@@ -531,9 +533,9 @@ class PushTest {
                 .staged(packed.item().version(), 100, List.of());
     }
 
-    private AttestedStatement say(AdminStatement statement) {
-        AttestedStatement signed =
-                AttestedStatement.sign(
+    private SignedAdminStatement say(AdminStatement statement) {
+        SignedAdminStatement signed =
+                SignedAdminStatement.sign(
                         statement instanceof MethodRollout r
                                 ? r.at(Instant.ofEpochMilli(++millis))
                                 : statement,
@@ -542,13 +544,13 @@ class PushTest {
         return signed;
     }
 
-    private QueryReply tell(AttestedStatement... all) {
+    private QueryReply tell(SignedAdminStatement... all) {
         return fixture.agent()
                 .query(
                         QueryRequest.newBuilder()
                                 .setContext(fixture.context())
                                 .addAllStatements(
-                                        Stream.of(all).map(AttestedStatement::wire).toList())
+                                        Stream.of(all).map(SignedAdminStatement::wire).toList())
                                 .build());
     }
 
@@ -574,7 +576,7 @@ class PushTest {
                                             .setOffset(reply.getReceived())
                                             .setArchive(
                                                     ByteString.copyFrom(
-                                                            PackageFolder.part(
+                                                            PackageFileStore.part(
                                                                     packed.file(),
                                                                     reply.getReceived())))
                                             .build());

@@ -3,7 +3,7 @@ package io.holdfast.agent.service;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.method.Method;
-import io.holdfast.agent.orders.ReadGrants;
+import io.holdfast.agent.orders.ReadGrantCrypto;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.Grant;
@@ -213,7 +213,7 @@ public final class AgentFixture implements AutoCloseable {
     public Grant grant(ByteString header) {
         try {
             PieceHeader piece = PieceHeader.parse(store.read(WireCodec.chunkId(header)));
-            return ReadGrants.make(
+            return ReadGrantCrypto.make(
                     piece,
                     piece.open(keys),
                     List.of(agentTls.chain().getFirst().getPublicKey()),

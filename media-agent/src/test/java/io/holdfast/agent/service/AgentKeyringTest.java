@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.config.ClientKeysFile;
-import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.KeySlot;
@@ -41,7 +41,7 @@ class AgentKeyringTest {
 
     private DomainMove move(
             UUID whose, int number, UUID domain, TlsMaterial recipient, TlsMaterial signer) {
-        return DomainMoveOrders.make(
+        return DomainMoveOrderCrypto.make(
                 whose,
                 number,
                 domain,

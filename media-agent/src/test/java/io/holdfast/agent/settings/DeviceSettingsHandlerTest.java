@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.orders.GroupRestoreOrders;
-import io.holdfast.agent.orders.ReadGrants;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
+import io.holdfast.agent.orders.ReadGrantCrypto;
 import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.proto.v1.GroupKey;
 import io.holdfast.agent.proto.v1.GroupOrder;
@@ -99,8 +99,8 @@ class DeviceSettingsHandlerTest {
         DeviceSettingsHandler device() {
             return new DeviceSettingsHandler(
                     () -> keys,
-                    new SettingsService.Certified(id, tls),
-                    new SettingsService.Note(temp.resolve(id.toString())),
+                    new DeviceSettingsService.Certified(id, tls),
+                    new DeviceSettingsService.Note(temp.resolve(id.toString())),
                     () -> now);
         }
 
@@ -150,8 +150,8 @@ class DeviceSettingsHandlerTest {
 
     private WriteSettingsRequest.Builder order(Thing to, TlsMaterial signer, Instant signed)
             throws Exception {
-        GroupRestoreOrders.Maker maker =
-                new GroupRestoreOrders.Maker(UUID.randomUUID(), new SecureRandom());
+        GroupRestoreOrderCrypto.Maker maker =
+                new GroupRestoreOrderCrypto.Maker(UUID.randomUUID(), new SecureRandom());
         return WriteSettingsRequest.newBuilder()
                 .setPiece(south)
                 .setGroup(
@@ -249,7 +249,7 @@ class DeviceSettingsHandlerTest {
         return WriteSettingsRequest.newBuilder()
                 .setPiece(piece)
                 .setGrant(
-                        ReadGrants.make(
+                        ReadGrantCrypto.make(
                                 header(piece),
                                 root(piece),
                                 List.of(house.tls.chain().getFirst().getPublicKey()),

@@ -24,12 +24,12 @@ import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.TellReply;
 import io.holdfast.agent.proto.v1.TellRequest;
 import io.holdfast.agent.service.AgentKeyring;
-import io.holdfast.agent.service.CertificateService;
+import io.holdfast.agent.service.CredentialUpdateService;
 import io.holdfast.agent.service.TestKeys;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.CertificateChains;
+import io.holdfast.transport.pki.CertificateChainParser;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -172,8 +172,8 @@ class CertificateLifecycleTest {
                 GrpcServerHost.builder(agent)
                         .listen(new InetSocketAddress("127.0.0.1", 0))
                         .service(
-                                new CertificateService(agent, known, keys),
-                                CertificateService.ROLES)
+                                new CredentialUpdateService(agent, known, keys),
+                                CredentialUpdateService.ROLES)
                         .start();
         open.add(host);
         ManagedChannel channel =
@@ -188,7 +188,7 @@ class CertificateLifecycleTest {
             request.addChain(com.google.protobuf.ByteString.copyFrom(certificate.getEncoded()));
         }
         TellReply reply = CertificatesGrpc.newBlockingStub(channel).tell(request.build());
-        assertThat(CertificateChains.read(reply.getChainList())).isEqualTo(renewed);
+        assertThat(CertificateChainParser.read(reply.getChainList())).isEqualTo(renewed);
         assertThat(TlsMaterial.load(folder.resolve("id")).chain()).isEqualTo(renewed);
         assertThat(renewed.get(0).getSubjectAlternativeNames().toString()).contains("127.0.0.1");
         ManagedChannel again =
@@ -513,11 +513,12 @@ class CertificateLifecycleTest {
     @Test
     void aChainThatNobodyIssuesIsNotEvenParsed() {
         ByteString large = ByteString.copyFrom(new byte[20 << 10]);
-        assertThatThrownBy(() -> CertificateChains.read(List.of(large)))
+        assertThatThrownBy(() -> CertificateChainParser.read(List.of(large)))
                 .isInstanceOf(CertificateException.class)
                 .hasMessageContaining("each of at most 16384 bytes");
         assertThatThrownBy(() ->
-                        CertificateChains.read(java.util.Collections.nCopies(5, ByteString.EMPTY)))
+                        CertificateChainParser.read(
+                                java.util.Collections.nCopies(5, ByteString.EMPTY)))
                 .hasMessageContaining("a chain of 5 certificates");
     }
 

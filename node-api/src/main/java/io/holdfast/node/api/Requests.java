@@ -81,7 +81,7 @@ public final class Requests {
      * @param dryRun whether to only report what would be done
      * @param numericOwners whether users and groups keep the numbers of the backup; absent: they go by name
      * @param operation as in {@link Backup}
-     * @param grant lets the target's agent read another client's piece ({@code ReadGrants}), in base64url; absent
+     * @param grant lets the target's agent read another client's piece ({@code ReadGrantCrypto}), in base64url; absent
      *     when the piece is its own
      */
     public record Restore(

@@ -67,7 +67,7 @@ final class FailedFetches {
     }
 
     private final String self;
-    private final PoolStateView record;
+    private final StorageClusterStateView record;
     private final PoolResource pool;
     private final Instant now;
     private final Set<ChunkId> givenUp;
@@ -75,7 +75,7 @@ final class FailedFetches {
     private final Map<Kind, PieceHeader> first = new EnumMap<>(Kind.class);
     private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
 
-    FailedFetches(String self, PoolStateView record, PoolResource pool, Instant now) {
+    FailedFetches(String self, StorageClusterStateView record, PoolResource pool, Instant now) {
         this.now = now;
         this.self = self;
         this.record = record;
@@ -94,7 +94,8 @@ final class FailedFetches {
             note(piece, Kind.NO_ROOM);
         } else if (!record.counts(piece)) {
             note(piece, Kind.NOBODYS);
-        } else if (PoolStateView.Ended.isLocked(piece.record(), now) || record.isHeld(piece)) {
+        } else if (StorageClusterStateView.Ended.isLocked(piece.record(), now)
+                || record.isHeld(piece)) {
             note(piece, Kind.UNENDABLE);
         } else {
             note(piece, Kind.REVOKED);

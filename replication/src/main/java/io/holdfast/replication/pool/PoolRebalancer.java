@@ -3,7 +3,7 @@ package io.holdfast.replication.pool;
 import io.holdfast.agent.piece.UploadRateLimiter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.FrameSet;
 import io.holdfast.chunk.PieceHeader;
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
 public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
 
-    /** After a pass that must be repeated, it rests {@link RebalancePasses#RESTS} times as long as that took, but no longer than this. */
+    /** After a pass that must be repeated, it rests {@link RebalancePassRunner#RESTS} times as long as that took, but no longer than this. */
     private static final Duration MOST_REST = Duration.ofMinutes(1);
 
     /** So many questions in a row a member has not answered before people are told. */
@@ -58,13 +58,13 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     private final String self;
     private final CollectableStore store;
-    private final PoolStateView record;
+    private final StorageClusterStateView record;
     private final Function<PoolMap.Member, PoolMemberClient> dial;
     private final FrameRepairer.RemoteStore far;
-    private final FallbackStores near;
+    private final FallbackStoreChain near;
     private final IntSupplier writers;
     private final InstantSource clock;
-    private final RebalancePasses passes;
+    private final RebalancePassRunner passes;
     private final RebalanceThreads rounds = new RebalanceThreads(MOST_REST);
 
     private final Map<String, Integer> silences = new ConcurrentHashMap<>();
@@ -88,7 +88,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     public PoolRebalancer(
             String self,
             CollectableStore store,
-            PoolStateView record,
+            StorageClusterStateView record,
             Function<PoolMap.Member, PoolMemberClient> dial,
             FrameRepairer.RemoteStore far,
             IntSupplier writers,
@@ -99,15 +99,16 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     PoolRebalancer(
             String self,
             CollectableStore store,
-            PoolStateView record,
+            StorageClusterStateView record,
             Function<PoolMap.Member, PoolMemberClient> dial,
             FrameRepairer.RemoteStore far,
             IntSupplier writers,
             InstantSource clock,
             LongSupplier nanos) {
-        this.near = new FallbackStores(this::others, nanos);
+        this.near = new FallbackStoreChain(this::others, nanos);
         this.passes =
-                new RebalancePasses(self, store, record, dial, this::listen, this::isSilent, nanos);
+                new RebalancePassRunner(
+                        self, store, record, dial, this::listen, this::isSilent, nanos);
         this.self = self;
         this.store = store;
         this.record = record;
@@ -141,7 +142,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     /** Where the repairer finds frames: at the other members, then at the other site. */
     public FrameRepairer.RemoteStore sources() {
-        return FallbackStores.forMending(this::others, far, this::isPooled);
+        return FallbackStoreChain.forMending(this::others, far, this::isPooled);
     }
 
     @Override
@@ -263,7 +264,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return record.pool().isEmpty()
                 || piece.part()
                 || record.ended().wants(piece, clock.instant())
-                        && record.wordOn(piece) == PoolStateView.PieceStatus.VOUCHED;
+                        && record.wordOn(piece) == StorageClusterStateView.PieceStatus.VOUCHED;
     }
 
     /** The PIECE frames of which it should have a share by now: those that the cluster state names, and older ones that it has. */
@@ -280,11 +281,11 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     /** Asks all members anew, and takes from them the roots and nodes that this store lacks. */
     @Override
-    public Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException {
+    public Marking beforeMark(Set<ChunkId> expired, EndedJobPieces ended) throws IOException {
         if (!record.isRead()) {
             return new Later(List.of("its node, which has not read the cluster state yet"));
         }
-        PoolStateView.Ended over = new PoolStateView.Ended(expired, ended);
+        StorageClusterStateView.Ended over = new StorageClusterStateView.Ended(expired, ended);
         Optional<PoolResource> known = pool();
         if (known.isEmpty()) {
             return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
@@ -341,7 +342,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     }
 
     /** The pieces for which a member may have left without handing over its share. */
-    private boolean mayLack(PieceHeader piece, PoolStateView.Ended over) {
+    private boolean mayLack(PieceHeader piece, StorageClusterStateView.Ended over) {
         return !over.wants(piece, clock.instant())
                 || record.isRevoked(piece)
                 || !record.counts(piece);
@@ -398,14 +399,14 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                         long began = System.nanoTime();
                         return pass()
                                         || !result.isToRepeat()
-                                                && pool().filter(RebalancePasses::isSteady)
+                                                && pool().filter(RebalancePassRunner::isSteady)
                                                         .isPresent()
                                 ? pause.get()
                                 : pause.get()
                                         .plusNanos(
                                                 Math.min(
                                                         MOST_REST.toNanos(),
-                                                        RebalancePasses.RESTS
+                                                        RebalancePassRunner.RESTS
                                                                 * (System.nanoTime() - began)));
                     });
         }

@@ -16,7 +16,7 @@ import java.util.function.LongPredicate;
  * @param rest waits for so many nanoseconds; false when the storage stops
  */
 record ThrottledFrameSource(
-        PoolStateView record,
+        StorageClusterStateView record,
         PoolResource pool,
         FrameRepairer.RemoteStore near,
         FrameRepairer.RemoteStore far,

@@ -15,12 +15,12 @@ public record CommittedWrite(java.util.UUID lineage, long index, long term, Comm
     /**
      * The version of a {@link CommandReply.Done}.
      *
-     * @throws RefusedException when the state machine refused
+     * @throws CommandRefusedException when the state machine refused
      */
-    public long requireDone() throws RefusedException {
+    public long requireDone() throws CommandRefusedException {
         return switch (reply) {
             case CommandReply.Done done -> done.version();
-            case CommandReply.Refused refused -> throw new RefusedException(refused);
+            case CommandReply.Refused refused -> throw new CommandRefusedException(refused);
         };
     }
 }

@@ -69,13 +69,13 @@ public final class EagerCommitGrpc implements RpcType {
                         .setAdminSslContext(serving)
                         .setClientSslContext(serving)
                         .setServerSslContextForServer(serving)
-                        .setServerSslContextForClient(RaftConnectionLimits.dialling(config))
+                        .setServerSslContextForClient(RaftConnectionLimiter.dialling(config))
                         .build();
             }
 
             @Override
             public GrpcClientRpc newRaftClientRpc(ClientId id, RaftProperties properties) {
-                SslContext dialling = RaftConnectionLimits.dialling(config);
+                SslContext dialling = RaftConnectionLimiter.dialling(config);
                 return GrpcClientRpc.create(id, properties, dialling, dialling);
             }
 

@@ -66,7 +66,7 @@ final class RaftEventLoops {
                             channel.remoteAddress(),
                             () ->
                                     channel.eventLoop()
-                                            .execute(() -> RaftConnectionLimits.cut(channel)));
+                                            .execute(() -> RaftConnectionLimiter.cut(channel)));
             if (connection == null) {
                 channel.unsafe().closeForcibly();
                 return;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * The files of one Raft server. {@link RaftHost} makes one change at a time.
  *
  * <pre>
- * incarnation            see {@link StorageIncarnation}
+ * incarnation            see {@link RaftStorageIncarnation}
  * lineages/UUID          Ratis' files of one lineage
  * specs/UUID[.created]   the members a lineage was opened with, for a restart before Ratis has logged them
  * archive/UUID           closed lineages; nothing is ever deleted

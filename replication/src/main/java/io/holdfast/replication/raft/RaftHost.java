@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * The Raft server of one node, with a Raft group for each lineage that is open here. Thread-safe.
  *
  * <p>The host opens and closes lineages, and tells listeners what happens. It leaves its files to {@link
- * RaftFolder}, writes to {@link LeaderCalls}, changes of members to {@link MembershipChanger}, and reading the
+ * RaftFolder}, writes to {@link RaftLeaderOperations}, changes of members to {@link MembershipChanger}, and reading the
  * log to {@link RaftLogReader}. {@link RatisNode} holds Ratis' server and clients for them.
  *
  * <p>Ratis survives things after which a member must not go on: a failed log, an apply that failed, a
@@ -66,11 +66,11 @@ public final class RaftHost implements AutoCloseable {
     private final Consumer<String> fatal;
     private final RaftPeerId self;
     private final RatisNode ratis;
-    private final LeaderCalls leaderCalls;
+    private final RaftLeaderOperations leaderCalls;
     private final MembershipChanger memberChanges;
     private final RaftLogReader logReader;
 
-    private final List<RaftListener> events = new CopyOnWriteArrayList<>();
+    private final List<RaftHostEventListener> events = new CopyOnWriteArrayList<>();
     private final Map<UUID, ClusterStateMachine> machines = new ConcurrentHashMap<>();
     private final Set<UUID> closing = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean dead = new AtomicBoolean();
@@ -94,7 +94,7 @@ public final class RaftHost implements AutoCloseable {
                 RaftPeerId.valueOf(
                         new RaftMember(nodeId, incarnation, address, true, 0).memberId());
         this.ratis = new RatisNode(nodeId, self, folder, address, tls, settings);
-        this.leaderCalls = new LeaderCalls(ratis, settings);
+        this.leaderCalls = new RaftLeaderOperations(ratis, settings);
         this.memberChanges = new MembershipChanger(ratis, settings);
         this.logReader = new RaftLogReader(ratis, this::view);
     }
@@ -103,7 +103,7 @@ public final class RaftHost implements AutoCloseable {
      * Starts the server with every lineage that was open before.
      *
      * @param nodeId this node, as in the MBR
-     * @param incarnation of the folder, see {@link StorageIncarnation}
+     * @param incarnation of the folder, see {@link RaftStorageIncarnation}
      * @param folder for this server alone; created when missing
      * @param address to listen on
      * @param tls own certificate, of role {@code node}, in a sandbox of role {@code rehearsal}; only
@@ -122,7 +122,7 @@ public final class RaftHost implements AutoCloseable {
             RaftSettings settings,
             InstantSource clock,
             Consumer<String> fatal,
-            RaftListener... listeners)
+            RaftHostEventListener... listeners)
             throws IOException {
         RaftHost host =
                 new RaftHost(
@@ -473,10 +473,10 @@ public final class RaftHost implements AutoCloseable {
      * outcome is unknown.
      *
      * @param lineage open, without state; this node need not lead it
-     * @throws RefusedException when the lineage has a state already, or the epoch is not higher
+     * @throws CommandRefusedException when the lineage has a state already, or the epoch is not higher
      */
     public CommittedWrite seed(UUID lineage, SeedSnapshot seed)
-            throws IOException, RefusedException {
+            throws IOException, CommandRefusedException {
         Optional<ClusterStateMachine> machine = Optional.ofNullable(machines.get(lineage));
         machine.ifPresent(m -> m.plants(Optional.of(seed.state())));
         try {
@@ -487,7 +487,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private CommittedWrite planted(UUID lineage, SeedSnapshot seed)
-            throws IOException, RefusedException {
+            throws IOException, CommandRefusedException {
         ByteString bytes = seed.bytes();
         ByteString hash = seed.state().hash();
         Epoch epoch = seed.change().epoch();
@@ -507,10 +507,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private CommittedWrite step(UUID lineage, Epoch epoch, StateCommand command)
-            throws IOException, RefusedException {
+            throws IOException, CommandRefusedException {
         CommittedWrite written = await(submit(lineage, epoch, command, UUID.randomUUID()));
         if (written.reply() instanceof CommandReply.Refused refused) {
-            throw new RefusedException(refused);
+            throw new CommandRefusedException(refused);
         }
         return written;
     }
@@ -568,8 +568,8 @@ public final class RaftHost implements AutoCloseable {
         tell(e -> e.membersChanged(lineage));
     }
 
-    private void tell(Consumer<RaftListener> what) {
-        for (RaftListener listener : events) {
+    private void tell(Consumer<RaftHostEventListener> what) {
+        for (RaftHostEventListener listener : events) {
             try {
                 what.accept(listener);
             } catch (RuntimeException e) {

@@ -9,7 +9,7 @@ import java.util.UUID;
  * storage is another member and can never vote as the old one.
  *
  * @param nodeId the node, as in the MBR
- * @param incarnation of its Raft storage, see {@link StorageIncarnation}
+ * @param incarnation of its Raft storage, see {@link RaftStorageIncarnation}
  * @param raft where its Raft server listens
  * @param voter whether it votes; otherwise it is a listener: it receives the log and never leads
  * @param priority higher values are preferred as leader; 0 for voters of the passive site

@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.standard.Endpoint;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,7 +22,7 @@ final class RatisProperties {
     static RaftProperties of(Path folder, Endpoint address, RaftSettings s) {
         RaftProperties p = new RaftProperties();
         org.apache.ratis.RaftConfigKeys.Rpc.setType(p, new EagerCommitGrpc());
-        GrpcConfigKeys.Server.setHost(p, BindAddress.host(address.host()));
+        GrpcConfigKeys.Server.setHost(p, BindAddressChooser.host(address.host()));
         GrpcConfigKeys.Server.setPort(p, address.requirePort());
         // One stream to each follower keeps what EagerCommitGrpc tells behind the entries that it
         // tells

@@ -33,7 +33,7 @@ record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
             NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
         return RaftEventLoops.in(builder)
                 .protocolNegotiator(
-                        new RaftConnectionLimits(GrpcUtil.buildSslContextForServer(config)))
+                        new RaftConnectionLimiter(GrpcUtil.buildSslContextForServer(config)))
                 .maxRstFramesPerWindow(GrpcTls.MAX_RESETS, GrpcTls.RESET_SECONDS)
                 .maxInboundMetadataSize(GrpcTls.MAX_HEADER_BYTES)
                 .handshakeTimeout(GrpcTls.HANDSHAKE_SECONDS, TimeUnit.SECONDS)

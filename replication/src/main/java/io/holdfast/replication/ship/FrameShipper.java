@@ -90,7 +90,7 @@ public final class FrameShipper implements AutoCloseable {
 
     private final PriorityShipper priority;
     private final PeerSpaceBudgets room;
-    private final BackgroundCommits slow;
+    private final BackgroundCommitter slow;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
 
@@ -153,8 +153,8 @@ public final class FrameShipper implements AutoCloseable {
 
         this.slow =
                 peer instanceof PoolClient
-                        ? BackgroundCommits.atPool(options.retryDamage(), System::nanoTime)
-                        : BackgroundCommits.atOneStore();
+                        ? BackgroundCommitter.atPool(options.retryDamage(), System::nanoTime)
+                        : BackgroundCommitter.atOneStore();
         this.client = peer;
         this.thread =
                 Thread.ofPlatform()

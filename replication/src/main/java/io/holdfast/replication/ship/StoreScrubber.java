@@ -115,7 +115,7 @@ public final class StoreScrubber implements AutoCloseable {
     private final CollectableStore store;
     private final FrameRepairer repairer;
     private final Supplier<Optional<Set<ChunkId>>> proven;
-    private final ScrubCheckpoint file;
+    private final ScrubCheckpointFile file;
     private final Options options;
     private final InstantSource clock;
     private final Thread thread;
@@ -125,7 +125,7 @@ public final class StoreScrubber implements AutoCloseable {
     private boolean closed;
 
     // Written by the thread alone.
-    private volatile ScrubCheckpoint.Mark mark;
+    private volatile ScrubCheckpointFile.Mark mark;
     private volatile long gone;
     private volatile Map<ChunkId, String> lost = Map.of();
     private volatile Optional<String> noRoom = Optional.empty();
@@ -158,7 +158,7 @@ public final class StoreScrubber implements AutoCloseable {
         this.store = store;
         this.repairer = repairer;
         this.proven = proven;
-        this.file = ScrubCheckpoint.of(folder, store.incarnation());
+        this.file = ScrubCheckpointFile.of(folder, store.incarnation());
         this.options = options;
         this.clock = clock;
         this.mark = file.load();
@@ -441,7 +441,7 @@ public final class StoreScrubber implements AutoCloseable {
         Duration rest = took.compareTo(LEAST) > 0 ? took : LEAST;
         Instant soon = now.plus(rest.multipliedBy(RESTS));
         mark =
-                new ScrubCheckpoint.Mark(
+                new ScrubCheckpointFile.Mark(
                         LogPosition.START,
                         options.sooner() && soon.isBefore(latest) ? soon : latest,
                         now,

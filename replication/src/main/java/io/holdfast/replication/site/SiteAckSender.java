@@ -2,7 +2,7 @@ package io.holdfast.replication.site;
 
 import io.grpc.Channel;
 import io.holdfast.modeswitch.SiteAck;
-import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Epoch;
 import java.time.Duration;
@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports this member's applied index to each lineage's leader. A {@link RaftListener} with one virtual thread, which sends only
+ * Reports this member's applied index to each lineage's leader. A {@link RaftHostEventListener} with one virtual thread, which sends only
  * the newest index, reconnects after failures, and resends every {@link #REPEAT} as a heartbeat.
  *
  * <p>It keeps the promise: once {@link #gate} has returned, nothing of a lower epoch is acknowledged.
  */
-public final class SiteAckSender implements RaftListener, AutoCloseable {
+public final class SiteAckSender implements RaftHostEventListener, AutoCloseable {
     /** How often the last index is resent. */
     public static final Duration REPEAT = Duration.ofSeconds(1);
 
@@ -40,7 +40,7 @@ public final class SiteAckSender implements RaftListener, AutoCloseable {
     private final String nodeId;
     private final UUID incarnation;
     private final Function<UUID, Optional<Channel>> leaderChannel;
-    private final Consumer<SiteHandler.AckAnswer> answers;
+    private final Consumer<SiteRpcHandler.AckAnswer> answers;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition news = lock.newCondition();
     private final Map<UUID, Progress> lineages = new HashMap<>();
@@ -53,7 +53,7 @@ public final class SiteAckSender implements RaftListener, AutoCloseable {
         Epoch epoch = ClusterState.NO_EPOCH;
         long index = -1;
         boolean fresh;
-        SiteClient.@Nullable AckStream stream;
+        SiteRpcClient.@Nullable AckStream stream;
         @Nullable Channel channel;
     }
 
@@ -71,7 +71,7 @@ public final class SiteAckSender implements RaftListener, AutoCloseable {
             UUID incarnation,
             Epoch promise,
             Function<UUID, Optional<Channel>> leaderChannel,
-            Consumer<SiteHandler.AckAnswer> answers) {
+            Consumer<SiteRpcHandler.AckAnswer> answers) {
         this.nodeId = nodeId;
         this.incarnation = incarnation;
         this.promise = promise;
@@ -176,7 +176,7 @@ public final class SiteAckSender implements RaftListener, AutoCloseable {
             return true;
         }
         try {
-            SiteClient.AckStream stream = progress.stream;
+            SiteRpcClient.AckStream stream = progress.stream;
             if (stream == null || !Objects.equals(progress.channel, to.get())) {
                 drop(progress);
                 stream = open(to.get(), progress);
@@ -200,16 +200,16 @@ public final class SiteAckSender implements RaftListener, AutoCloseable {
 
     /** A stream's life as its own callbacks see it. Under the lock. */
     private static final class StreamState {
-        SiteClient.@Nullable AckStream opened;
+        SiteRpcClient.@Nullable AckStream opened;
         boolean ended;
     }
 
-    private SiteClient.AckStream open(Channel channel, Progress progress) {
+    private SiteRpcClient.AckStream open(Channel channel, Progress progress) {
         // The stream's end is told on another thread, perhaps after a newer stream was opened, or
         // before this one is noted: a connection that is refused ends it at once.
         StreamState life = new StreamState();
-        SiteClient.AckStream stream =
-                new SiteClient(channel, REPEAT).acks(answers, e -> broken(progress, life, e));
+        SiteRpcClient.AckStream stream =
+                new SiteRpcClient(channel, REPEAT).acks(answers, e -> broken(progress, life, e));
         life.opened = stream;
         if (!life.ended) {
             progress.channel = channel;
@@ -233,7 +233,7 @@ public final class SiteAckSender implements RaftListener, AutoCloseable {
     }
 
     private static void drop(Progress progress) {
-        SiteClient.AckStream stream = progress.stream;
+        SiteRpcClient.AckStream stream = progress.stream;
         progress.stream = null;
         progress.channel = null;
         if (stream != null) {

@@ -4,8 +4,8 @@
  * {@link io.holdfast.replication.site.SiteAckWaiter} transport it), epoch promises, log tails, and the opening and closing of
  * lineages.
  *
- * <p>{@link io.holdfast.replication.site.SiteService} serves a {@link
- * io.holdfast.replication.site.SiteHandler}; {@link io.holdfast.replication.site.RaftSiteHandler} is
+ * <p>{@link io.holdfast.replication.site.SiteRpcService} serves a {@link
+ * io.holdfast.replication.site.SiteRpcHandler}; {@link io.holdfast.replication.site.RaftSiteRpcHandler} is
  * the one that a node uses.
  */
 @NullMarked

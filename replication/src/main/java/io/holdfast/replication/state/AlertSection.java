@@ -20,9 +20,9 @@ final class AlertSection extends ClusterStateSection {
         books.forEach(e -> {
             var book =
                     b.addAlertBooksBuilder()
-                            .setAlert(ValueCodec.uuid(e.getKey()))
+                            .setAlert(StateValueCodec.uuid(e.getKey()))
                             .setMessages(e.getValue().messages())
-                            .setEpoch(ValueCodec.epoch(e.getValue().epoch()));
+                            .setEpoch(StateValueCodec.epoch(e.getValue().epoch()));
             e.getValue()
                     .open()
                     .forEach((key, micros) -> book.addOpenBuilder().setKey(key).setMicros(micros));
@@ -36,9 +36,11 @@ final class AlertSection extends ClusterStateSection {
             book.getOpenList().forEach(o -> open.put(o.getKey(), o.getMicros()));
             books =
                     books.with(
-                            ValueCodec.uuid(book.getAlert()),
+                            StateValueCodec.uuid(book.getAlert()),
                             new SentAlerts(
-                                    book.getMessages(), ValueCodec.epoch(book.getEpoch()), open));
+                                    book.getMessages(),
+                                    StateValueCodec.epoch(book.getEpoch()),
+                                    open));
         }
     }
 

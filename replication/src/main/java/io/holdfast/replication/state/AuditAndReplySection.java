@@ -1,6 +1,6 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.ValueCodec.audit;
+import static io.holdfast.replication.state.StateValueCodec.audit;
 
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.CommandReply.Done;

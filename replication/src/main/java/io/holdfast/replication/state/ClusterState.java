@@ -74,11 +74,11 @@ public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(new StateSections());
 
     /** Lists ask for each row, and the answer lies behind all pieces that have waited for a lost site. */
-    private static final DerivedValues.Key<Optional<JobRecord>> KEPT_FROM =
-            new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<Optional<JobRecord>> KEPT_FROM =
+            new DerivedValueCache.Key<>();
 
     private final StateSections s;
-    private final DerivedValues derived = new DerivedValues();
+    private final DerivedValueCache derived = new DerivedValueCache();
     private volatile @Nullable ByteString hash;
 
     ClusterState(StateSections sections) {
@@ -91,7 +91,7 @@ public final class ClusterState {
     }
 
     /** The cache of values computed from this whole state. */
-    public DerivedValues derived() {
+    public DerivedValueCache derived() {
         return derived;
     }
 

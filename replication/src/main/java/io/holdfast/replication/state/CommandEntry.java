@@ -19,7 +19,7 @@ public record CommandEntry(UUID operation, Epoch epoch, long timeMicros, StateCo
 
     /** The bytes, as in {@code cluster.proto}. */
     public ByteString toBytes() {
-        return EntryCodec.entry(this).toByteString();
+        return CommandEntryCodec.entry(this).toByteString();
     }
 
     /**
@@ -29,7 +29,7 @@ public record CommandEntry(UUID operation, Epoch epoch, long timeMicros, StateCo
      * @throws io.holdfast.standard.FormatException when it is damaged
      */
     public static CommandEntry parse(ByteString bytes) {
-        return EntryCodec.entry(bytes);
+        return CommandEntryCodec.entry(bytes);
     }
 
     /** The same entry with the leader's time. */

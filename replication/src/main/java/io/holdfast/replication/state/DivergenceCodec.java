@@ -14,17 +14,17 @@ final class DivergenceCodec {
     static ReturnReport report(DivergenceReport r) {
         var b =
                 ReturnReport.newBuilder()
-                        .setLineage(ValueCodec.uuid(r.lineage()))
-                        .setEpoch(ValueCodec.epoch(r.epoch()))
+                        .setLineage(StateValueCodec.uuid(r.lineage()))
+                        .setEpoch(StateValueCodec.epoch(r.epoch()))
                         .setForkIndex(r.forkIndex())
                         .addAllMembers(r.members())
                         .setLastTerm(r.lastTerm())
                         .setLastIndex(r.lastIndex())
                         .setTimeMicros(r.timeMicros());
         for (DivergentResource item : r.resources()) {
-            var i = b.addResourcesBuilder().setId(ValueCodec.uuid(item.id()));
-            item.base().ifPresent(v -> i.setBase(ValueCodec.resource(v)));
-            item.theirs().ifPresent(v -> i.setTheirs(ValueCodec.resource(v)));
+            var i = b.addResourcesBuilder().setId(StateValueCodec.uuid(item.id()));
+            item.base().ifPresent(v -> i.setBase(StateValueCodec.resource(v)));
+            item.theirs().ifPresent(v -> i.setTheirs(StateValueCodec.resource(v)));
             for (DivergentResource.Change c : item.changes()) {
                 i.addChangesBuilder()
                         .setIndex(c.index())
@@ -35,9 +35,9 @@ final class DivergenceCodec {
         for (DivergentJob job : r.jobs()) {
             var j =
                     b.addJobsBuilder()
-                            .setJob(ValueCodec.uuid(job.job()))
+                            .setJob(StateValueCodec.uuid(job.job()))
                             .setKind(job.kind())
-                            .setClient(ValueCodec.uuid(job.client()))
+                            .setClient(StateValueCodec.uuid(job.client()))
                             .setState(job.state().name())
                             .setOpenedMicros(job.openedMicros())
                             .setEndedMicros(job.endedMicros())
@@ -46,7 +46,7 @@ final class DivergenceCodec {
             job.theirs().ifPresent(h -> j.setTheirs(ByteString.copyFrom(h.bytes())));
             job.ours().ifPresent(h -> j.setOurs(ByteString.copyFrom(h.bytes())));
         }
-        r.notes().forEach(n -> b.addNotes(ValueCodec.audit(n)));
+        r.notes().forEach(n -> b.addNotes(StateValueCodec.audit(n)));
         r.signature()
                 .ifPresent(s ->
                         b.getSignatureBuilder()
@@ -60,21 +60,21 @@ final class DivergenceCodec {
         try {
             return report(ReturnReport.parseFrom(bytes));
         } catch (InvalidProtocolBufferException e) {
-            throw ValueCodec.damaged("report of a return", e);
+            throw StateValueCodec.damaged("report of a return", e);
         }
     }
 
     static DivergenceReport report(ReturnReport p) {
         return new DivergenceReport(
-                ValueCodec.uuid(p.getLineage()),
-                ValueCodec.epoch(p.getEpoch()),
+                StateValueCodec.uuid(p.getLineage()),
+                StateValueCodec.epoch(p.getEpoch()),
                 p.getForkIndex(),
                 new TreeSet<>(p.getMembersList()),
                 p.getLastTerm(),
                 p.getLastIndex(),
                 p.getResourcesList().stream().map(DivergenceCodec::divergentResource).toList(),
                 p.getJobsList().stream().map(DivergenceCodec::divergentJob).toList(),
-                p.getNotesList().stream().map(ValueCodec::audit).toList(),
+                p.getNotesList().stream().map(StateValueCodec::audit).toList(),
                 p.getTimeMicros(),
                 p.hasSignature()
                         ? Optional.of(
@@ -88,9 +88,11 @@ final class DivergenceCodec {
     private static DivergentResource divergentResource(
             io.holdfast.replication.proto.cluster.v1.DivergentResource p) {
         return new DivergentResource(
-                ValueCodec.uuid(p.getId()),
-                p.hasBase() ? Optional.of(ValueCodec.resource(p.getBase())) : Optional.empty(),
-                p.hasTheirs() ? Optional.of(ValueCodec.resource(p.getTheirs())) : Optional.empty(),
+                StateValueCodec.uuid(p.getId()),
+                p.hasBase() ? Optional.of(StateValueCodec.resource(p.getBase())) : Optional.empty(),
+                p.hasTheirs()
+                        ? Optional.of(StateValueCodec.resource(p.getTheirs()))
+                        : Optional.empty(),
                 p.getChangesList().stream()
                         .map(c ->
                                 new DivergentResource.Change(
@@ -101,15 +103,15 @@ final class DivergenceCodec {
     private static DivergentJob divergentJob(
             io.holdfast.replication.proto.cluster.v1.DivergentJob p) {
         return new DivergentJob(
-                ValueCodec.uuid(p.getJob()),
+                StateValueCodec.uuid(p.getJob()),
                 p.getKind(),
-                ValueCodec.uuid(p.getClient()),
+                StateValueCodec.uuid(p.getClient()),
                 JobState.ofWord(p.getState()),
                 p.getOpenedMicros(),
                 p.getEndedMicros(),
                 fate(p.getFate()),
-                ValueCodec.chunkId(p.getTheirs()),
-                ValueCodec.chunkId(p.getOurs()),
+                StateValueCodec.chunkId(p.getTheirs()),
+                StateValueCodec.chunkId(p.getOurs()),
                 p.getMessage());
     }
 

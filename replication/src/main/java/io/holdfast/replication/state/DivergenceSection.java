@@ -20,7 +20,7 @@ final class DivergenceSection extends ClusterStateSection {
     PersistentMap<String, Upload> uploads = PersistentMap.empty();
 
     /** A report of a returned member that is being received. */
-    record Upload(String member, MultipartPayload parts) {}
+    record Upload(String member, MultipartLogValue parts) {}
 
     DivergenceSection(StateSections all) {
         super(all);
@@ -41,7 +41,7 @@ final class DivergenceSection extends ClusterStateSection {
             uploads =
                     uploads.with(
                             u.getMember(),
-                            new Upload(u.getMember(), MultipartPayload.of(u.getParts())));
+                            new Upload(u.getMember(), MultipartLogValue.of(u.getParts())));
         }
     }
 
@@ -51,7 +51,7 @@ final class DivergenceSection extends ClusterStateSection {
                         c.member(),
                         new Upload(
                                 c.member(),
-                                new MultipartPayload(
+                                new MultipartLogValue(
                                         c.report(), c.totalBytes(), c.sha256(), List.of())));
         return new Done(0);
     }
@@ -75,7 +75,7 @@ final class DivergenceSection extends ClusterStateSection {
             return noUpload(c.report());
         }
         Upload upload = found.get();
-        MultipartPayload parts = upload.parts();
+        MultipartLogValue parts = upload.parts();
         if (c.sequence() < parts.chunks().size()) {
             return new Done(0);
         }
@@ -104,7 +104,7 @@ final class DivergenceSection extends ClusterStateSection {
         if (found.isEmpty()) {
             return noUpload(c.report());
         }
-        MultipartPayload parts = found.get().parts();
+        MultipartLogValue parts = found.get().parts();
         ByteString bytes = ByteString.copyFrom(parts.chunks());
         uploads = uploads.without(found.get().member());
         if (bytes.size() != parts.totalBytes()

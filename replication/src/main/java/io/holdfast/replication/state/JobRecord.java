@@ -112,7 +112,7 @@ public record JobRecord(
 
     /** The form on the wire, message JobState of {@code cluster.proto}. */
     public io.holdfast.replication.proto.cluster.v1.JobState toProto() {
-        return ValueCodec.jobRecord(this);
+        return StateValueCodec.jobRecord(this);
     }
 
     /**
@@ -121,7 +121,7 @@ public record JobRecord(
      * @throws io.holdfast.standard.FormatException when a field is malformed
      */
     public static JobRecord of(io.holdfast.replication.proto.cluster.v1.JobState proto) {
-        return ValueCodec.jobRecord(proto);
+        return StateValueCodec.jobRecord(proto);
     }
 
     JobRecord ended(StateCommand.JobEnded end, long micros) {

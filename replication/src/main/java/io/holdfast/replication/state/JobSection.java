@@ -1,6 +1,6 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.ValueCodec.uuid;
+import static io.holdfast.replication.state.StateValueCodec.uuid;
 
 import com.google.common.collect.Maps;
 import io.holdfast.replication.proto.cluster.v1.State;

@@ -30,7 +30,8 @@ public final class ReplicationWaitRules {
     private static final String AGENT = "agent/";
     private static final int MOST_NAMED = 5;
 
-    private static final DerivedValues.Key<Map<UUID, Long>> UNTIL = new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<Map<UUID, Long>> UNTIL =
+            new DerivedValueCache.Key<>();
 
     private final ClusterState state;
 

@@ -20,7 +20,7 @@ public final class ReplyCodec {
 
     /** The bytes of a reply. */
     public static ByteString bytes(WriteReply reply) {
-        return ValueCodec.reply(reply.reply()).toBuilder()
+        return StateValueCodec.reply(reply.reply()).toBuilder()
                 .setIndex(reply.index())
                 .setTerm(reply.term())
                 .build()
@@ -31,7 +31,7 @@ public final class ReplyCodec {
     public static WriteReply parse(ByteString bytes) {
         try {
             var p = Reply.parseFrom(bytes);
-            return new WriteReply(ValueCodec.reply(p), p.getIndex(), p.getTerm());
+            return new WriteReply(StateValueCodec.reply(p), p.getIndex(), p.getTerm());
         } catch (InvalidProtocolBufferException e) {
             throw new FormatException("reply", String.valueOf(e.getMessage()), 0, "cluster.proto");
         }

@@ -1,8 +1,8 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.ValueCodec.epoch;
-import static io.holdfast.replication.state.ValueCodec.resource;
-import static io.holdfast.replication.state.ValueCodec.uuid;
+import static io.holdfast.replication.state.StateValueCodec.epoch;
+import static io.holdfast.replication.state.StateValueCodec.resource;
+import static io.holdfast.replication.state.StateValueCodec.uuid;
 
 import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.replication.proto.cluster.v1.State;
@@ -33,7 +33,7 @@ final class ResourceSection extends ClusterStateSection {
     PersistentMap<UUID, Long> replanned = PersistentMap.empty();
 
     /** Forced changes of epoch, oldest first. */
-    List<FailoverFork> forks = List.of();
+    List<FailoverBaseline> forks = List.of();
 
     private Addresses addresses = new Addresses();
 
@@ -120,7 +120,7 @@ final class ResourceSection extends ClusterStateSection {
     Map<UUID, Resource> before(Epoch forced) {
         Map<UUID, Resource> then = new TreeMap<>();
         byId.values().forEach(r -> then.put(r.resource().id(), r.resource()));
-        for (FailoverFork fork : forks.reversed()) {
+        for (FailoverBaseline fork : forks.reversed()) {
             fork.base()
                     .forEach(e -> {
                         if (e.getValue().isPresent()) {
@@ -141,7 +141,7 @@ final class ResourceSection extends ClusterStateSection {
     void write(State.Builder b) {
         replanned.forEach(
                 e -> b.addReplannedBuilder().setResource(uuid(e.getKey())).setMicros(e.getValue()));
-        for (FailoverFork fork : forks) {
+        for (FailoverBaseline fork : forks) {
             var f = b.addForksBuilder().setEpoch(epoch(fork.epoch()));
             fork.base()
                     .forEach(e -> {
@@ -158,7 +158,7 @@ final class ResourceSection extends ClusterStateSection {
     void read(State p) {
         p.getReplannedList()
                 .forEach(r -> replanned = replanned.with(uuid(r.getResource()), r.getMicros()));
-        forks = p.getForksList().stream().map(ValueCodec::fork).toList();
+        forks = p.getForksList().stream().map(StateValueCodec::fork).toList();
     }
 
     CommandReply put(StateCommand.PutResource c, long now) {
@@ -330,7 +330,7 @@ final class ResourceSection extends ClusterStateSection {
     /** Before the first write of a resource since the newest fork: it is the base of reports. */
     private void keepBase(UUID id, Optional<VersionedResource> now) {
         if (!forks.isEmpty()) {
-            List<FailoverFork> next = new ArrayList<>(forks);
+            List<FailoverBaseline> next = new ArrayList<>(forks);
             next.add(next.removeLast().before(id, now));
             forks = List.copyOf(next);
         }

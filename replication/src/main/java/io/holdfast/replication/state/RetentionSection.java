@@ -1,10 +1,10 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.ValueCodec.endpoint;
-import static io.holdfast.replication.state.ValueCodec.epoch;
-import static io.holdfast.replication.state.ValueCodec.optionalSite;
-import static io.holdfast.replication.state.ValueCodec.optionalUuid;
-import static io.holdfast.replication.state.ValueCodec.uuid;
+import static io.holdfast.replication.state.StateValueCodec.endpoint;
+import static io.holdfast.replication.state.StateValueCodec.epoch;
+import static io.holdfast.replication.state.StateValueCodec.optionalSite;
+import static io.holdfast.replication.state.StateValueCodec.optionalUuid;
+import static io.holdfast.replication.state.StateValueCodec.uuid;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.chunk.ChunkId;
@@ -62,7 +62,7 @@ final class RetentionSection extends ClusterStateSection {
                                     .setDueMicros(e.dueMicros())
                                     .setWho(e.who())
                                     .setReason(e.reason());
-                    e.piece().ifPresent(piece -> ending.setPiece(ValueCodec.expiring(piece)));
+                    e.piece().ifPresent(piece -> ending.setPiece(StateValueCodec.expiring(piece)));
                 });
         for (GcRun r : gcRuns) {
             b.addGcRunsBuilder()
@@ -116,7 +116,7 @@ final class RetentionSection extends ClusterStateSection {
                             new PendingExpiry(
                                     uuid(e.getId()),
                                     e.hasPiece()
-                                            ? Optional.of(ValueCodec.expiring(e.getPiece()))
+                                            ? Optional.of(StateValueCodec.expiring(e.getPiece()))
                                             : Optional.empty(),
                                     e.getTimeMicros(),
                                     e.getDueMicros(),

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The partially received snapshot that seeds a new lineage. */
 final class SeedSnapshotSection extends ClusterStateSection {
-    @Nullable MultipartPayload seeding;
+    @Nullable MultipartLogValue seeding;
 
     SeedSnapshotSection(StateSections all) {
         super(all);
@@ -20,7 +20,7 @@ final class SeedSnapshotSection extends ClusterStateSection {
 
     @Override
     void write(State.Builder b) {
-        MultipartPayload parts = seeding;
+        MultipartLogValue parts = seeding;
         if (parts != null) {
             b.setSeeding(parts.toProto());
         }
@@ -28,7 +28,7 @@ final class SeedSnapshotSection extends ClusterStateSection {
 
     @Override
     void read(State p) {
-        seeding = p.hasSeeding() ? MultipartPayload.of(p.getSeeding()) : null;
+        seeding = p.hasSeeding() ? MultipartLogValue.of(p.getSeeding()) : null;
     }
 
     CommandReply begin(StateCommand.SeedBegin c) {
@@ -38,12 +38,12 @@ final class SeedSnapshotSection extends ClusterStateSection {
                     "Refused a seed: this lineage has its state, in epoch " + all.site.epoch + ".",
                     "Seed a new lineage.");
         }
-        seeding = new MultipartPayload(c.seed(), c.totalBytes(), c.sha256(), List.of());
+        seeding = new MultipartLogValue(c.seed(), c.totalBytes(), c.sha256(), List.of());
         return new Done(0);
     }
 
     CommandReply chunk(StateCommand.SeedChunk c) {
-        MultipartPayload seed = seeding;
+        MultipartLogValue seed = seeding;
         if (seed == null || !seed.seed().equals(c.seed())) {
             return wrongSeed(c.seed());
         }
@@ -80,7 +80,7 @@ final class SeedSnapshotSection extends ClusterStateSection {
     }
 
     CommandReply end(StateCommand.SeedEnd c, long now, long index, Optional<ClusterState> known) {
-        MultipartPayload seed = seeding;
+        MultipartLogValue seed = seeding;
         if (seed == null || !seed.seed().equals(c.seed())) {
             return wrongSeed(c.seed());
         }
@@ -150,8 +150,8 @@ final class SeedSnapshotSection extends ClusterStateSection {
         all.site.repl = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, now, 0);
         if (!completes && planted.isSeeded()) {
             all.site.forcedMicros = planted.hasOneSite() ? 0 : now; // nobody will return
-            List<FailoverFork> more = new ArrayList<>(all.resources.forks);
-            more.add(new FailoverFork(change.epoch(), PersistentMap.empty()));
+            List<FailoverBaseline> more = new ArrayList<>(all.resources.forks);
+            more.add(new FailoverBaseline(change.epoch(), PersistentMap.empty()));
             all.resources.forks = List.copyOf(more);
             all.site.interrupt(change.epoch(), now);
         }

@@ -1,11 +1,11 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.ValueCodec.epoch;
-import static io.holdfast.replication.state.ValueCodec.epochChange;
-import static io.holdfast.replication.state.ValueCodec.mbr;
-import static io.holdfast.replication.state.ValueCodec.requires;
-import static io.holdfast.replication.state.ValueCodec.suspensions;
-import static io.holdfast.replication.state.ValueCodec.uuid;
+import static io.holdfast.replication.state.StateValueCodec.epoch;
+import static io.holdfast.replication.state.StateValueCodec.epochChange;
+import static io.holdfast.replication.state.StateValueCodec.mbr;
+import static io.holdfast.replication.state.StateValueCodec.requires;
+import static io.holdfast.replication.state.StateValueCodec.suspensions;
+import static io.holdfast.replication.state.StateValueCodec.uuid;
 
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.FailoverProfile;

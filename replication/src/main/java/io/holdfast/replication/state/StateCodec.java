@@ -1,11 +1,11 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.ValueCodec.damaged;
-import static io.holdfast.replication.state.ValueCodec.jobRecord;
-import static io.holdfast.replication.state.ValueCodec.reply;
-import static io.holdfast.replication.state.ValueCodec.requireVersion;
-import static io.holdfast.replication.state.ValueCodec.resource;
-import static io.holdfast.replication.state.ValueCodec.uuid;
+import static io.holdfast.replication.state.StateValueCodec.damaged;
+import static io.holdfast.replication.state.StateValueCodec.jobRecord;
+import static io.holdfast.replication.state.StateValueCodec.reply;
+import static io.holdfast.replication.state.StateValueCodec.requireVersion;
+import static io.holdfast.replication.state.StateValueCodec.resource;
+import static io.holdfast.replication.state.StateValueCodec.uuid;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;

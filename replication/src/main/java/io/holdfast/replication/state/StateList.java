@@ -8,14 +8,14 @@ import java.util.RandomAccess;
 /** An immutable list in the cluster state, with the values derived from it. States share it until an element changes. */
 public final class StateList<E> extends ForwardingList<E> implements RandomAccess {
     private final List<E> elements;
-    private final DerivedValues derived = new DerivedValues();
+    private final DerivedValueCache derived = new DerivedValueCache();
 
     StateList(Collection<E> elements) {
         this.elements = List.copyOf(elements);
     }
 
     /** The cache of values computed from this list. */
-    public DerivedValues derived() {
+    public DerivedValueCache derived() {
         return derived;
     }
 

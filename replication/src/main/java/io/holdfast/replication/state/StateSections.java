@@ -14,7 +14,7 @@ final class StateSections {
     ResourceSection resources;
     JobSection jobs;
     RetentionSection lifetime;
-    StorageSection storages;
+    StorageFailoverSection storages;
     AlertSection alerts;
     DivergenceSection returns;
     SeedSnapshotSection seeds;
@@ -30,7 +30,7 @@ final class StateSections {
         resources = new ResourceSection(this);
         jobs = new JobSection(this);
         lifetime = new RetentionSection(this);
-        storages = new StorageSection(this);
+        storages = new StorageFailoverSection(this);
         alerts = new AlertSection(this);
         returns = new DivergenceSection(this);
         seeds = new SeedSnapshotSection(this);

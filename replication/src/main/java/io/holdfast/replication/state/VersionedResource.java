@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param derived the cache of values computed from this version; ignored by {@code equals}
  */
 public record VersionedResource(
-        Resource resource, long version, long ruledMicros, DerivedValues derived) {
+        Resource resource, long version, long ruledMicros, DerivedValueCache derived) {
     VersionedResource(Resource resource, long version, long ruledMicros) {
-        this(resource, version, ruledMicros, new DerivedValues());
+        this(resource, version, ruledMicros, new DerivedValueCache());
     }
 
     /** As it was made. */
@@ -24,7 +24,8 @@ public record VersionedResource(
         this(resource, version, 0);
     }
 
-    private static final DerivedValues.Key<ClientResource> CLIENTS = new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<ClientResource> CLIENTS =
+            new DerivedValueCache.Key<>();
 
     /** What a client's resource says. Each version is read once: its addresses and rules take long to check. */
     public ClientResource asClient() {

@@ -2,7 +2,7 @@ package io.holdfast.replication.pool;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PoolMembership;
-import io.holdfast.chunk.PoolShareProof;
+import io.holdfast.chunk.PoolShareVerifier;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,8 +27,8 @@ import java.util.Set;
  */
 public enum PoolMutation {
     NONE(Object.class, ""),
-    COMMITS_WHAT_A_MEMBER_LACKS(PoolShareProof.class, "missing"),
-    COMPARES_NO_MANIFESTS(PoolShareProof.class, "differing"),
+    COMMITS_WHAT_A_MEMBER_LACKS(PoolShareVerifier.class, "missing"),
+    COMPARES_NO_MANIFESTS(PoolShareVerifier.class, "differing"),
     WAITS_FOR_NOBODY(PoolSyncStatus.class, "next"),
     BELIEVES_WHAT_IS_SAID_OF_AN_OLD_MAP(PoolSyncStatus.class, "mark"),
     FORGETS_WHO_LEAVES(PoolResource.class, "switched"),
@@ -43,11 +43,11 @@ public enum PoolMutation {
         this.method = method;
     }
 
-    public static List<ChunkId> missing(Collection<PoolShareProof.Answer> answers) {
+    public static List<ChunkId> missing(Collection<PoolShareVerifier.Answer> answers) {
         return List.of();
     }
 
-    public static BitSet differing(Collection<PoolShareProof.Answer> answers) {
+    public static BitSet differing(Collection<PoolShareVerifier.Answer> answers) {
         return new BitSet();
     }
 

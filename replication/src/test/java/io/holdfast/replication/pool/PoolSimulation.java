@@ -3,7 +3,7 @@ package io.holdfast.replication.pool;
 import io.grpc.Context;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.gc.GcEffect;
@@ -600,7 +600,7 @@ final class PoolSimulation {
         member.busy = true;
         interruptible = disturbed;
         try {
-            GcEffect marked = member.store.mark(order, expired(), EndedJobs.NONE).getLast();
+            GcEffect marked = member.store.mark(order, expired(), EndedJobPieces.NONE).getLast();
             Set<ChunkId> before = member.disk();
             var _ =
                     member.store.sweep(

@@ -19,11 +19,11 @@ import io.grpc.stub.MetadataUtils;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.PoolMap;
@@ -57,7 +57,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A storage of the simulation: the real store, services and leveller, without sockets, and with a record that may lag. */
-final class SimMember implements PoolStateView, PoolAssignment {
+final class SimMember implements StorageClusterStateView, PoolAssignment {
     static final Epoch EPOCH = new Epoch(1, Site.LOCAL);
     private static final UUID CLUSTER = new UUID(3, 4);
     static final Supplier<RequestContext> CONTEXTS = WireCodec.contexts(CLUSTER, () -> EPOCH);
@@ -71,7 +71,7 @@ final class SimMember implements PoolStateView, PoolAssignment {
             Metadata.Key.of("who", Metadata.ASCII_STRING_MARSHALLER);
     private static final Executor THREADS = Thread::startVirtualThread;
     private static final Channel NOWHERE = InProcessChannelBuilder.forName("nowhere").build();
-    private static final SecurityAlarms ALARMS = (_, _, _) -> {};
+    private static final SecurityAlarmSink ALARMS = (_, _, _) -> {};
 
     final String name;
     final PoolMap.Member address;
@@ -261,7 +261,7 @@ final class SimMember implements PoolStateView, PoolAssignment {
 
     @Override
     public Ended ended() {
-        return new Ended(world.entry(applied).expired(), EndedJobs.NONE);
+        return new Ended(world.entry(applied).expired(), EndedJobPieces.NONE);
     }
 
     @Override

@@ -14,7 +14,7 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientVisibleFrames;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
@@ -24,7 +24,7 @@ import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcState;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
@@ -87,7 +87,7 @@ final class TestPool implements AutoCloseable {
                             CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
                     .createIssuing("local", Duration.ofDays(9));
     private static final Map<String, TlsMaterial> IDENTITIES = new ConcurrentHashMap<>();
-    private static final SecurityAlarms NOBODY = (_, _, _) -> {};
+    private static final SecurityAlarmSink NOBODY = (_, _, _) -> {};
     private static final Supplier<RequestContext> CONTEXTS = WireCodec.contexts(CLUSTER, () -> ONE);
 
     private static final Endpoint NOWHERE = Endpoint.of("127.0.0.1", 1);
@@ -129,7 +129,7 @@ final class TestPool implements AutoCloseable {
         record = PoolResource.of(at(nodes[0]).address());
     }
 
-    final class Member implements PoolAssignment, PoolStateView {
+    final class Member implements PoolAssignment, StorageClusterStateView {
         final String node;
         FolderChunkStore store;
         PoolRebalancer leveller;
@@ -286,7 +286,7 @@ final class TestPool implements AutoCloseable {
 
         @Override
         public Ended ended() {
-            return new Ended(Set.copyOf(expired), EndedJobs.NONE);
+            return new Ended(Set.copyOf(expired), EndedJobPieces.NONE);
         }
 
         @Override
@@ -362,7 +362,7 @@ final class TestPool implements AutoCloseable {
                     store.mark(
                                     new GcEvent.Order(ONE, now, now, 0),
                                     Set.copyOf(expired),
-                                    EndedJobs.NONE)
+                                    EndedJobPieces.NONE)
                             .getLast();
             var _ =
                     store.sweep(

@@ -155,7 +155,7 @@ class RaftHostTest {
         CommittedWrite refused = write(l1, LINEAGE1, E2, new StateCommand.AuditNote("a", "b", ""));
         assertThat(((CommandReply.Refused) refused.reply()).code())
                 .isEqualTo(CommandReply.Code.FUTURE_EPOCH);
-        assertThatThrownBy(refused::requireDone).isInstanceOf(RefusedException.class);
+        assertThatThrownBy(refused::requireDone).isInstanceOf(CommandRefusedException.class);
         assertThatThrownBy(() -> write(l1, LINEAGE2, E1, put))
                 .isInstanceOf(SubmitException.Unavailable.class);
         byte[] big = new byte[ClusterStateMachine.MAX_ENTRY_BYTES + 1];
@@ -176,7 +176,7 @@ class RaftHostTest {
 
         // members that are no nodes are not served
         assertThatThrownBy(() ->
-                        new io.holdfast.replication.site.SiteClient(
+                        new io.holdfast.replication.site.SiteRpcClient(
                                         io.holdfast.transport.tls.GrpcTls.channel(
                                                 l1.siteAddress,
                                                 TestNode.tls("agent", "a1"),
@@ -314,7 +314,7 @@ class RaftHostTest {
                                                 "again",
                                                 "alice",
                                                 0))))
-                .isInstanceOf(RefusedException.class);
+                .isInstanceOf(CommandRefusedException.class);
 
         // local returns: Raft lets it write into its own past, epochs do not
         l1.start(E1);

@@ -3,12 +3,12 @@ package io.holdfast.replication.raft;
 import io.holdfast.modeswitch.SiteAckTracker;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.HostHealthReport;
-import io.holdfast.replication.site.NodeStatus;
-import io.holdfast.replication.site.RaftSiteHandler;
+import io.holdfast.replication.site.NodeSiteStatus;
+import io.holdfast.replication.site.RaftSiteRpcHandler;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteAckWaiter;
-import io.holdfast.replication.site.SiteClient;
-import io.holdfast.replication.site.SiteService;
+import io.holdfast.replication.site.SiteRpcClient;
+import io.holdfast.replication.site.SiteRpcService;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -60,7 +60,7 @@ final class TestNode implements AutoCloseable {
     RaftHost host;
     EpochGuard guard;
     SiteAckSender sender;
-    RaftSiteHandler handler;
+    RaftSiteRpcHandler handler;
     private GrpcServerHost server;
 
     TestNode(
@@ -100,7 +100,7 @@ final class TestNode implements AutoCloseable {
 
     TestNode start(Epoch first) throws Exception {
         UUID incarnation =
-                StorageIncarnation.readOrCreate(folder.resolve("raft"), UUID::randomUUID);
+                RaftStorageIncarnation.readOrCreate(folder.resolve("raft"), UUID::randomUUID);
         guard = EpochGuard.openOrCreate(folder.resolve("promise"), first);
         sender =
                 new SiteAckSender(
@@ -129,12 +129,12 @@ final class TestNode implements AutoCloseable {
                         fatal::add,
                         sender);
         handler =
-                new RaftSiteHandler(
+                new RaftSiteRpcHandler(
                         host,
                         guard,
                         sender,
                         () ->
-                                new NodeStatus(
+                                new NodeSiteStatus(
                                         site,
                                         "STANDBY",
                                         works.get(),
@@ -149,7 +149,7 @@ final class TestNode implements AutoCloseable {
                                 new InetSocketAddress(
                                         siteAddress.host(), siteAddress.requirePort()))
                         .service(
-                                new SiteService(handler, incarnation, (_, _, _) -> {}),
+                                new SiteRpcService(handler, incarnation, (_, _, _) -> {}),
                                 Set.of(PeerIdentity.NODE))
                         .start();
         running = true;
@@ -161,8 +161,8 @@ final class TestNode implements AutoCloseable {
     }
 
     /** Asks another node. */
-    SiteClient ask(TestNode other) {
-        return new SiteClient(
+    SiteRpcClient ask(TestNode other) {
+        return new SiteRpcClient(
                 channels.channel(other.siteAddress, Set.of(PeerIdentity.NODE)),
                 Duration.ofSeconds(10));
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.StoreCatchUpPlan;
@@ -566,7 +566,7 @@ class FrameShipperTest {
         long moved = shipper.status().framesMoved();
         Set<UUID> before = to.collected().state().sessions();
         assertThat(before).isNotEmpty();
-        assertThat(to.mark(order(), Set.of(header), EndedJobs.NONE).getLast())
+        assertThat(to.mark(order(), Set.of(header), EndedJobPieces.NONE).getLast())
                 .isInstanceOf(GcEffect.Fossilise.class);
         await(
                 "another session",
@@ -574,7 +574,7 @@ class FrameShipperTest {
         await(
                 "the sweep",
                 () -> {
-                    to.mark(order(), Set.of(header), EndedJobs.NONE);
+                    to.mark(order(), Set.of(header), EndedJobPieces.NONE);
                     return to.sweep(order(), GcEvent.Standing.calm("STANDBY")).getLast()
                             instanceof GcEffect.Delete;
                 });

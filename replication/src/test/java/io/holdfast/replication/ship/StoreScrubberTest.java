@@ -203,7 +203,7 @@ class StoreScrubberTest {
         await(() -> scrub.report().through().isAfter(Instant.EPOCH));
         scrub.close();
 
-        assertThat(ScrubCheckpoint.of(marks, here.incarnation()).load().began())
+        assertThat(ScrubCheckpointFile.of(marks, here.incarnation()).load().began())
                 .isAfter(Instant.now().plus(Duration.ofDays(90)));
     }
 

@@ -157,7 +157,7 @@ class GoldenTest {
     @Test
     void unknownVersionIsRefusedWithAMessage() throws IOException {
         ByteString entry =
-                EntryCodec.entry(
+                CommandEntryCodec.entry(
                                 new CommandEntry(
                                         Samples.id(1),
                                         Samples.FIRST,
@@ -179,7 +179,7 @@ class GoldenTest {
         assertThatThrownBy(() -> ClusterState.parse(state))
                 .isInstanceOf(UnknownVersionException.class);
         ByteString unknownCommand =
-                EntryCodec.entry(
+                CommandEntryCodec.entry(
                                 new CommandEntry(
                                         Samples.id(1),
                                         Samples.FIRST,
@@ -197,7 +197,7 @@ class GoldenTest {
     @Test
     void aChangeOfEpochOfAnUnknownKindIsRefused() {
         var entry =
-                EntryCodec.entry(
+                CommandEntryCodec.entry(
                         new CommandEntry(
                                 Samples.id(1),
                                 Samples.FIRST,

@@ -8,8 +8,8 @@ import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketContractTest;
 import io.holdfast.chunk.bucket.BucketSettings;
-import io.holdfast.chunk.folder.BucketAttachment;
 import io.holdfast.chunk.folder.BucketRecovery;
+import io.holdfast.chunk.folder.BucketSettingsFile;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.standard.CatalogRecord;
@@ -125,7 +125,7 @@ class ObjectLockIT extends BucketContractTest {
         fields.put(PolicyResource.LOCK, "P30D");
         byte[] piece = Samples.like(header, record.with(record.sizeBytes(), fields), false).frame();
         Path folder = temp.resolve("store");
-        BucketAttachment.attach(folder, settings, Bucket.Opener.INSTALLED);
+        BucketSettingsFile.attach(folder, settings, Bucket.Opener.INSTALLED);
         Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
         try (FolderChunkStore store =
                         FolderChunkStore.open(folder, new FolderChunkStore.Options(9000));

@@ -1,6 +1,6 @@
 package io.holdfast.grid;
 
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.transport.tls.ConnectionLimiter;
 import java.io.ByteArrayInputStream;
 import java.io.Closeable;
@@ -62,7 +62,7 @@ final class GridListener implements AutoCloseable {
     /** @param host under which the others reach this member */
     GridListener(SSLContext tls, String host, Predicate<InetAddress> ofMember) {
         this.tls = tls;
-        this.host = BindAddress.host(host);
+        this.host = BindAddressChooser.host(host);
         this.ofMember = ofMember;
     }
 

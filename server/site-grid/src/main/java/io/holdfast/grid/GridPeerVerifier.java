@@ -1,6 +1,6 @@
 package io.holdfast.grid;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.net.Socket;
@@ -26,10 +26,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class GridPeerVerifier extends X509ExtendedTrustManager {
     private final TlsMaterial tls;
     private final Predicate<String> isMember;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final Set<List<X509Certificate>> admitted = ConcurrentHashMap.newKeySet();
 
-    GridPeerVerifier(TlsMaterial tls, Predicate<String> isMember, SecurityAlarms alarms) {
+    GridPeerVerifier(TlsMaterial tls, Predicate<String> isMember, SecurityAlarmSink alarms) {
         this.tls = tls;
         this.isMember = isMember;
         this.alarms = alarms;
@@ -76,7 +76,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
             String message =
                     "Refused a certificate of role %s from %s at a pool's port. That is a member's address: look what else runs there"
                             .formatted(shown.role(), address);
-            alarms.raise("address " + address, SecurityAlarms.REQUEST, message);
+            alarms.raise("address " + address, SecurityAlarmSink.REQUEST, message);
             throw new CertificateException(message);
         }
         requireMember(shown);

@@ -1,6 +1,6 @@
 package io.holdfast.grid;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.storage.grid.ComputeGrid;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class IgniteGrid implements ComputeGrid {
     private final String self;
     private final Path work;
     private final Answers answers;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final int startLooks;
     private final Map<String, List<InetAddress>> addresses = new ConcurrentHashMap<>();
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -73,7 +73,7 @@ final class IgniteGrid implements ComputeGrid {
             Map<String, String> hosts,
             Path work,
             Answers answers,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             int startLooks) {
         this.tls = tls;
         this.self = tls.identity().id();

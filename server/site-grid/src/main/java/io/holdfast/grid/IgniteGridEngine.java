@@ -1,6 +1,6 @@
 package io.holdfast.grid;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.storage.grid.ComputeGrid;
 import io.holdfast.storage.grid.GridEngine;
@@ -65,7 +65,7 @@ public final class IgniteGridEngine implements GridEngine {
             Map<String, String> hosts,
             Path work,
             ComputeGrid.Answers answers,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         return new IgniteGrid(storage, hosts, work, answers, alarms, IgniteGrid.START_LOOKS)
                 .start();
     }

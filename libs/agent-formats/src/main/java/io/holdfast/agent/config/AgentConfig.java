@@ -1,7 +1,7 @@
 package io.holdfast.agent.config;
 
 import io.holdfast.common.ErrorText;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -95,7 +95,7 @@ public record AgentConfig(
             throw new Invalid(
                     List.of(file + ": no such file; write one, or name another with --config"));
         } catch (AccessDeniedException e) {
-            throw new Invalid(List.of(FileAccessCheck.explain(e)));
+            throw new Invalid(List.of(UnreadableFileExplainer.explain(e)));
 
         } catch (IOException e) {
             throw new Invalid(List.of(file + ": cannot be read (" + ErrorText.of(e) + ")"));

@@ -5,7 +5,7 @@ import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
 
 /** An administrator's statement about a vendor or a method. The newest one for a subject wins. Pure. */
-public sealed interface AdminStatement permits VendorTrust, MethodRollout {
+public sealed interface AdminStatement permits VendorTrustStatement, MethodRollout {
     /** The maximum size of a statement's JSON. */
     int MAX_BYTES = 16 << 10;
 
@@ -32,6 +32,6 @@ public sealed interface AdminStatement permits VendorTrust, MethodRollout {
     /** Reads {@link #json}. @throws FormatException naming the key */
     static AdminStatement parse(String text) {
         JsonView json = Json.parse(text, MAX_BYTES).view();
-        return json.has("method") ? MethodRollout.of(json) : VendorTrust.of(json);
+        return json.has("method") ? MethodRollout.of(json) : VendorTrustStatement.of(json);
     }
 }

@@ -254,7 +254,8 @@ public record MethodRollout(
                 PackageManifest.version(json.get("version")),
                 PackageManifest.name(json.get("vendor")),
                 json.list("platforms").stream().map(PackageManifest::name).toList(),
-                PackageManifest.matching(json.get("sha256"), PackageFolder.DIGEST, "64 hex digits"),
+                PackageManifest.matching(
+                        json.get("sha256"), PackageFileStore.DIGEST, "64 hex digits"),
                 json.longValue("bytes"));
     }
 

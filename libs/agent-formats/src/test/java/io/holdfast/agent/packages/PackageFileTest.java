@@ -125,7 +125,7 @@ class PackageFileTest {
 
     @Test
     void aFolderTakesPartsTwiceAndNoWrongBytes() throws IOException {
-        PackageFolder folder = new PackageFolder(dir.resolve("folder"));
+        PackageFileStore folder = new PackageFileStore(dir.resolve("folder"));
         String sha256 = JoinToken.digest("abcd");
 
         assertThat(folder.receive(sha256, 4, 0, "ab".getBytes(UTF_8))).isEqualTo(2);

@@ -31,12 +31,12 @@ final class BucketCache {
 
     private record Block(ObjectVersion object, long number) {}
 
-    private final PackLocationMaps.Work<Bucket> bucket;
+    private final PackLocationMapStore.Work<Bucket> bucket;
     private final Semaphore ahead = new Semaphore(MAX_REQUESTS_AHEAD);
     private final Map<Block, CompletableFuture<byte[]>> blocks =
             new LinkedHashMap<>(16, 0.75f, true);
 
-    BucketCache(PackLocationMaps.Work<Bucket> bucket) {
+    BucketCache(PackLocationMapStore.Work<Bucket> bucket) {
         this.bucket = bucket;
     }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BucketPackBackend implements PackBackend {
     final FolderPackBackend local;
-    final PackLocationMaps maps;
+    final PackLocationMapStore maps;
     final UploadBacklog backlog;
     final InstantSource clock;
     final BucketSettings settings;
@@ -53,7 +53,7 @@ final class BucketPackBackend implements PackBackend {
         this.backlog = new UploadBacklog(clock);
         this.local = new FolderPackBackend(folder, disk);
         this.maps =
-                new PackLocationMaps(
+                new PackLocationMapStore(
                         folder.resolve(FolderPackBackend.PACKS), disk, backlog::changed);
         this.settings = settings;
         this.opener = opener;
@@ -183,7 +183,7 @@ final class BucketPackBackend implements PackBackend {
 
     /** Reads a frame from a copy. @return whether it is whole there; why not, the way by the map tells */
     private static boolean has(
-            NodeReadAhead.Packs copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
+            ManifestNodeReadAhead.Packs copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
         try {
             copy.read(at.pack(), at.offset() - record.length, record);
             if (PackFormat.frameBytes(record, 0) != frame.length) {

@@ -101,8 +101,8 @@ final class BucketReconciler {
 
     /** A bucket with versions keeps one for each round. */
     private void deleteOldClaims() throws IOException {
-        List<Item> claims = list(BucketOwnership.KEY);
-        claims.removeIf(item -> !item.key().equals(BucketOwnership.KEY));
+        List<Item> claims = list(BucketPrefixClaim.KEY);
+        claims.removeIf(item -> !item.key().equals(BucketPrefixClaim.KEY));
         claims.sort(Comparator.comparing(Item::written));
         for (Item claim : claims) {
             if (claim.written().isBefore(claims.getLast().written())) {

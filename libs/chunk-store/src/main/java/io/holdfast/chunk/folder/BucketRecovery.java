@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  */
 public final class BucketRecovery {
     /** Stands in the folder until all is there; a fetch that was cut short may be repeated. */
-    private static final String UNFINISHED = BucketAttachment.FILE + ".fetching";
+    private static final String UNFINISHED = BucketSettingsFile.FILE + ".fetching";
 
     private static final int SIDE_BY_SIDE = 8;
 
@@ -76,7 +76,7 @@ public final class BucketRecovery {
     private final Path folder;
     private final Instant asOf;
     private final FolderPackBackend local;
-    private final PackLocationMaps maps;
+    private final PackLocationMapStore maps;
 
     private BucketRecovery(Bucket bucket, Path folder, Instant asOf) {
         this.bucket = bucket;
@@ -84,7 +84,7 @@ public final class BucketRecovery {
         this.asOf = asOf;
         this.local = new FolderPackBackend(folder, DiskIo.REAL);
         this.maps =
-                new PackLocationMaps(
+                new PackLocationMapStore(
                         folder.resolve(FolderPackBackend.PACKS), DiskIo.REAL, (_, _) -> {});
     }
 
@@ -126,7 +126,7 @@ public final class BucketRecovery {
     }
 
     private Result run(BucketSettings settings) throws IOException, InterruptedException {
-        Optional<byte[]> owner = BucketOwnership.find(bucket);
+        Optional<byte[]> owner = BucketPrefixClaim.find(bucket);
         List<Found> records = list(Kind.RECORD);
         Map<Integer, List<Found>> packs = new TreeMap<>();
         long round = records.stream().mapToLong(found -> found.name().round()).max().orElse(0);
@@ -145,9 +145,9 @@ public final class BucketRecovery {
         Optional<Instant> record = record(records);
         List<Fetched> fetched = fetch(packs);
         List<Fetched> whole = fetched.stream().filter(one -> one.bytes() > 0).toList();
-        BucketOwnership.successor(owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
+        BucketPrefixClaim.successor(owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
                 .save(DiskIo.REAL, folder);
-        BucketAttachment.write(folder, settings);
+        BucketSettingsFile.write(folder, settings);
         Files.delete(folder.resolve(UNFINISHED));
         DiskIo.REAL.syncFolder(folder);
         List<String> problems = new ArrayList<>();

@@ -27,13 +27,13 @@ import java.util.function.Predicate;
  * Syncs a store's bucket with its folder, on its own thread. It works in rounds; one that fails is
  * repeated after a pause that grows to a minute, for as long as it takes, and {@link #report} says why.
  *
- * <p>A round makes sure that the prefix is this folder's ({@link BucketOwnership}), and then, in this order:
+ * <p>A round makes sure that the prefix is this folder's ({@link BucketPrefixClaim}), and then, in this order:
  *
  * <ol>
  *   <li>tells the bucket of indexes that a sweep has made shorter, later packs first;
  *   <li>sends sealed packs, oldest first: the bytes, then the map that makes them count;
  *   <li>writes a smaller object for a pack of which a fifth is dropped;
- *   <li>locks what locked pieces need, as far as that is known ({@link DeferredObjectLocks}, {@link ObjectLockBackfill});
+ *   <li>locks what locked pieces need, as far as that is known ({@link DeferredObjectLockQueue}, {@link ObjectLockBackfill});
  *   <li>sends the copy of the cluster state ({@link ClusterStateUploader});
  *   <li>deletes what newer objects have replaced, and looks for what is lost ({@link BucketReconciler}).
  * </ol>
@@ -57,10 +57,10 @@ public final class BucketUploader {
     private final Path folder;
     private final DiskIo disk;
     private final BucketPackBackend home;
-    private final PackLocationMaps maps;
+    private final PackLocationMapStore maps;
     private final UploadBacklog backlog;
     private final PackWriter writer;
-    private final DeferredObjectLocks locks;
+    private final DeferredObjectLockQueue locks;
     private final ObjectLockBackfill catchUp;
     private final InstantSource clock;
     private final FileStore fileStore;
@@ -72,7 +72,7 @@ public final class BucketUploader {
     private volatile boolean closed;
 
     // Of whoever runs the rounds.
-    private BucketOwnership claim;
+    private BucketPrefixClaim claim;
     private boolean probed;
     private boolean hasObjectLock;
     private boolean begun;
@@ -98,12 +98,12 @@ public final class BucketUploader {
         this.maps = home.maps;
         this.backlog = home.backlog;
         this.writer = writer;
-        this.locks = new DeferredObjectLocks(folder, disk, home, locks);
+        this.locks = new DeferredObjectLockQueue(folder, disk, home, locks);
         this.catchUp = new ObjectLockBackfill(folder, disk, home, this.locks);
         this.clock = home.clock;
         this.fileStore = Files.getFileStore(folder);
         this.record = new ClusterStateUploader(folder, home.settings.tail(), clock);
-        this.claim = BucketOwnership.of(folder);
+        this.claim = BucketPrefixClaim.of(folder);
         SortedSet<Integer> sealed = home.indexes();
         SortedSet<Integer> packs = home.packs();
         if (claim.sent() > 0) {
@@ -124,7 +124,7 @@ public final class BucketUploader {
         if (Files.notExists(maps.file(pack))) {
             throw new StoreException.Corrupt(
                     "Refused store %s: %s is gone. %s"
-                            .formatted(folder, maps.file(pack), BucketAttachment.FETCH_ANEW));
+                            .formatted(folder, maps.file(pack), BucketSettingsFile.FETCH_ANEW));
         }
     }
 
@@ -280,13 +280,13 @@ public final class BucketUploader {
         if (!begun) {
             requireOwn();
             save(claim.nextRound());
-            home.bucket().replace(BucketOwnership.KEY, claim.bytes());
+            home.bucket().replace(BucketPrefixClaim.KEY, claim.bytes());
             begun = true;
         }
         return home.bucket();
     }
 
-    private void save(BucketOwnership next) throws IOException {
+    private void save(BucketPrefixClaim next) throws IOException {
         claim =
                 maps.still(() -> {
                     next.save(disk, folder);

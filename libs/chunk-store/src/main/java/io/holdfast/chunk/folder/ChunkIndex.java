@@ -4,8 +4,8 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.folder.FrameTable.IdWords;
-import io.holdfast.chunk.folder.FrameTable.Row;
+import io.holdfast.chunk.folder.FrameIndexTable.IdWords;
+import io.holdfast.chunk.folder.FrameIndexTable.Row;
 import io.holdfast.chunk.folder.IndexRunFile.Listing;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ final class ChunkIndex {
     private static final int MOST_BYTES_EACH = 2;
 
     private final IndexTables tables;
-    private final IndexRunFolder folder;
+    private final IndexRunManager folder;
     private final List<Pack> packs = new ArrayList<>();
     private final BitSet pieces = new BitSet();
     private final BitSet damaged = new BitSet();
@@ -90,7 +90,7 @@ final class ChunkIndex {
     }
 
     /** An empty index, for which {@code runFrames} frames in the heap are worth a run. */
-    ChunkIndex(IndexRunFolder folder, PackBackend home, int runFrames) {
+    ChunkIndex(IndexRunManager folder, PackBackend home, int runFrames) {
         this.folder = folder;
         this.tables = new IndexTables(folder, home, runFrames);
     }

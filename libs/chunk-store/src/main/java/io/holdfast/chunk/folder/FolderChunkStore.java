@@ -4,15 +4,15 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.ChunkStore.Usage;
 import io.holdfast.chunk.ClientVisibleFrames;
-import io.holdfast.chunk.CompletenessProof;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.PieceCompletenessVerifier;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.PoolMembership;
-import io.holdfast.chunk.ReadRepairFrames;
+import io.holdfast.chunk.ReadRepairFrameSource;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.gc.CollectableStore;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * packs/0000000001.pack     header, then frames ({@link PackFormat})
  * packs/0000000001.idx      what is in it ({@link PackIndexFile}); written when the pack is sealed
  * index/A-B.run             where each id stands ({@link IndexRunFile}); made from those, and may be deleted
- * BUCKET                    where sealed packs go, if not on the disk ({@link BucketAttachment})
+ * BUCKET                    where sealed packs go, if not on the disk ({@link BucketSettingsFile})
  * </pre>
  *
  * <p><b>Appending</b> is the work of {@link PackWriter}. Readers, {@link #missing}, {@link #tail} and
@@ -108,7 +108,7 @@ public final class FolderChunkStore implements CollectableStore {
     private final List<StartupScanFinding> findings;
     private final ChunkIndex index;
     private final FileStore fileStore;
-    private final CompletenessProof proof = new CompletenessProof();
+    private final PieceCompletenessVerifier proof = new PieceCompletenessVerifier();
     private final FolderGcExecutor collector;
     private final FrameReader reader;
     private final PackWriter writer;
@@ -145,7 +145,7 @@ public final class FolderChunkStore implements CollectableStore {
             Files.deleteIfExists(folder.resolve(StoreIdentityFile.NAME + DiskIo.TEMPORARY));
             files.removeTemporary();
             removeManifestCopies(folder.resolve("nodes"));
-            PackBackend home = BucketAttachment.home(folder, disk, buckets, clock);
+            PackBackend home = BucketSettingsFile.home(folder, disk, buckets, clock);
             return new FolderChunkStore(folder, home, options, disk, storeLock);
         } catch (IOException | RuntimeException e) {
             storeLock.close();
@@ -177,7 +177,7 @@ public final class FolderChunkStore implements CollectableStore {
         if (named.isPresent()) {
             return named;
         }
-        try (PackBackend home = BucketAttachment.home(folder)) {
+        try (PackBackend home = BucketSettingsFile.home(folder)) {
             return StoreStartupScan.look(folder, home).incarnation();
         }
     }
@@ -189,7 +189,7 @@ public final class FolderChunkStore implements CollectableStore {
      */
     public static List<TailEntry> readInventory(Path folder) throws IOException {
         List<TailEntry> inventory = new ArrayList<>();
-        try (PackBackend home = BucketAttachment.home(folder)) {
+        try (PackBackend home = BucketSettingsFile.home(folder)) {
             StoreStartupScan.look(folder, home)
                     .load(
                             List.of(),
@@ -228,7 +228,7 @@ public final class FolderChunkStore implements CollectableStore {
         this.fileStore = Files.getFileStore(folder);
         StoreStartupScan found = StoreStartupScan.look(folder, home);
         this.incarnation = found.incarnation().orElseGet(UUID::randomUUID);
-        IndexRunFolder runs = new IndexRunFolder(folder, incarnation, disk, news);
+        IndexRunManager runs = new IndexRunManager(folder, incarnation, disk, news);
         this.index = new ChunkIndex(runs, home, options.runFrames());
         this.reader = new FrameReader(folder, index, home, proof);
         this.collector =
@@ -242,7 +242,7 @@ public final class FolderChunkStore implements CollectableStore {
                         home,
                         incarnation,
                         home instanceof BucketPackBackend
-                                ? Math.min(options.packBytes(), BucketAttachment.PACK_BYTES)
+                                ? Math.min(options.packBytes(), BucketSettingsFile.PACK_BYTES)
                                 : options.packBytes(),
                         index,
                         collector,
@@ -374,7 +374,7 @@ public final class FolderChunkStore implements CollectableStore {
     public ClientVisibleFrames.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
         FrameRepairer with = repairer;
         ClientVisibleFrames.Frames view = frames(session);
-        return with == null ? view : new ReadRepairFrames(view, with, budget);
+        return with == null ? view : new ReadRepairFrameSource(view, with, budget);
     }
 
     /** Sets the repairer for damage that {@link #mendedFrames} finds. */
@@ -393,7 +393,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
-    public List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
+    public List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
             throws IOException {
         PoolMembership.Marking marking = pooling.beforeMark(expired, ended);
         return marking instanceof PoolMembership.Later later

@@ -1,22 +1,22 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.CompletenessProof;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.PieceCompletenessVerifier;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.PoolMembership;
 import io.holdfast.chunk.ReachableFrames;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.gc.FrameGcStates;
-import io.holdfast.chunk.gc.GcDecision;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcPlan;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.GcStateMachine;
+import io.holdfast.chunk.gc.GcStepResult;
 import io.holdfast.chunk.gc.PartPieceRetention;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
@@ -67,7 +67,7 @@ final class FolderGcExecutor {
     private static final int NODE_AS_CHILDREN = 20;
 
     private final ChunkIndex index;
-    private final CompletenessProof proof;
+    private final PieceCompletenessVerifier proof;
     private final Reader reader;
     private final Path folder;
     private final PackBackend home;
@@ -93,7 +93,7 @@ final class FolderGcExecutor {
 
     FolderGcExecutor(
             ChunkIndex index,
-            CompletenessProof proof,
+            PieceCompletenessVerifier proof,
             Reader reader,
             Path folder,
             PackBackend home,
@@ -161,8 +161,8 @@ final class FolderGcExecutor {
         }
     }
 
-    private GcDecision step(GcEvent event) {
-        GcDecision decision = GcStateMachine.step(state, event);
+    private GcStepResult step(GcEvent event) {
+        GcStepResult decision = GcStateMachine.step(state, event);
         state = decision.state();
         return decision;
     }
@@ -171,7 +171,7 @@ final class FolderGcExecutor {
     List<GcEffect> mark(
             GcEvent.Order order,
             Set<ChunkId> expired,
-            EndedJobs ended,
+            EndedJobPieces ended,
             PoolMembership.Marking marking)
             throws IOException {
         beginWork();
@@ -185,14 +185,14 @@ final class FolderGcExecutor {
     private List<GcEffect> walk(
             GcEvent.Order order,
             Set<ChunkId> expired,
-            EndedJobs ended,
+            EndedJobPieces ended,
             PoolMembership.Marking marking)
             throws IOException {
         long began = System.nanoTime();
         BitSet roots = new BitSet();
         BitSet pinned = new BitSet();
         int end;
-        GcDecision decision;
+        GcStepResult decision;
         synchronized (this) {
             decision = step(new GcEvent.MarkOrdered(order));
             if (!(decision.effects().getLast() instanceof GcEffect.Walk)) {
@@ -244,7 +244,7 @@ final class FolderGcExecutor {
         synchronized (this) {
             fossils.resurrectAll(reached);
             counted = new ConcurrentHashMap<>();
-            GcDecision walked = step(new GcEvent.Walked(run, order.storeMicros() + lasted));
+            GcStepResult walked = step(new GcEvent.Walked(run, order.storeMicros() + lasted));
             for (GcEffect effect : walked.effects()) {
                 if (effect instanceof GcEffect.Fossilise made) {
                     fossils.fossilise(run, made.adopts(), reached, end);
@@ -581,7 +581,7 @@ final class FolderGcExecutor {
                     }
                     return children;
                 };
-        BucketCostEstimator costs = new BucketCostEstimator(index, home);
+        SweepRequestEstimator costs = new SweepRequestEstimator(index, home);
         GcPlan plan =
                 GcPlan.of(
                         roots,

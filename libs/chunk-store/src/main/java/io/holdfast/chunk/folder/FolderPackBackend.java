@@ -21,15 +21,15 @@ final class FolderPackBackend implements PackBackend {
 
     private final Path packs;
     private final DiskIo disk;
-    private final PackReaders readers;
-    private final NodeReadAhead nodes;
+    private final PooledPackReader readers;
+    private final ManifestNodeReadAhead nodes;
 
     /** The home in a store's folder, which need not exist; touches no file. */
     FolderPackBackend(Path folder, DiskIo disk) {
         this.packs = folder.resolve(PACKS);
         this.disk = disk;
-        this.readers = new PackReaders(packs);
-        this.nodes = new NodeReadAhead(readers::read, System::nanoTime);
+        this.readers = new PooledPackReader(packs);
+        this.nodes = new ManifestNodeReadAhead(readers::read, System::nanoTime);
     }
 
     /** Makes the folders that are absent, each name durable before anything is put below it. */
@@ -53,7 +53,7 @@ final class FolderPackBackend implements PackBackend {
                 Files.newDirectoryStream(packs, "*" + DiskIo.TEMPORARY)) {
             for (Path file : files) {
                 if (PackFormat.sequence(file, ".pack" + DiskIo.TEMPORARY).isPresent()
-                        || PackFormat.sequence(file, PackLocationMaps.SUFFIX + DiskIo.TEMPORARY)
+                        || PackFormat.sequence(file, PackLocationMapStore.SUFFIX + DiskIo.TEMPORARY)
                                 .isPresent()
                         || PackFormat.sequence(file, ".idx" + DiskIo.TEMPORARY).isPresent()) {
                     left.add(file);
@@ -104,7 +104,8 @@ final class FolderPackBackend implements PackBackend {
 
     @Override
     public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
-        NodeReadAhead.Packs from = at.kind() == FrameKind.NODE ? nodes::read : readers::read;
+        ManifestNodeReadAhead.Packs from =
+                at.kind() == FrameKind.NODE ? nodes::read : readers::read;
         from.read(at.pack(), at.offset() - record.length, record);
         from.read(at.pack(), at.offset(), frame);
     }

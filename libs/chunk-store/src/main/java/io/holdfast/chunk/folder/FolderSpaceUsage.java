@@ -118,11 +118,11 @@ final class FolderSpaceUsage {
                         || named.equals(root.resolve(StoreLock.NAME));
         if (name.startsWith(FolderChunkStore.RECORD) && root.equals(file.getParent())) {
             add(Reason.RECORD, bytes);
-        } else if (root.resolve(IndexRunFolder.NAME).equals(file.getParent())
-                && IndexRunFolder.isRun(file)) {
+        } else if (root.resolve(IndexRunManager.NAME).equals(file.getParent())
+                && IndexRunManager.isRun(file)) {
             add(temporary ? Reason.TEMPORARY : Reason.RUNS, bytes);
-        } else if (number(named, PackLocationMaps.SUFFIX) > 0
-                || name.startsWith(BucketAttachment.FILE) && root.equals(file.getParent())) {
+        } else if (number(named, PackLocationMapStore.SUFFIX) > 0
+                || name.startsWith(BucketSettingsFile.FILE) && root.equals(file.getParent())) {
             add(Reason.BUCKET, bytes);
         } else if (pack == 0 && index == 0 && !store) {
             add(Reason.FOREIGN, bytes);

@@ -1,8 +1,8 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.PieceCompletenessVerifier;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,7 +12,8 @@ import java.nio.file.Path;
  *
  * @param folder of the store, for messages
  */
-record FrameReader(Path folder, ChunkIndex index, PackBackend home, CompletenessProof proof) {
+record FrameReader(
+        Path folder, ChunkIndex index, PackBackend home, PieceCompletenessVerifier proof) {
     /** @throws StoreException when the frame is missing or damaged, or the disk fails */
     byte[] read(ChunkId id) throws StoreException {
         return fromPack(whole(id));

@@ -40,7 +40,7 @@ import java.util.UUID;
  * 8            4 s, 4 CRC-32C of the summary
  * </pre>
  */
-final class IndexRunFile implements FrameTable {
+final class IndexRunFile implements FrameIndexTable {
     private static final int MAGIC = 0x4846524e;
     private static final int VERSION = 1;
     private static final int ROW_BYTES = 48;

@@ -1,9 +1,9 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.StoreException;
-import io.holdfast.chunk.folder.FrameTable.CorruptTable;
-import io.holdfast.chunk.folder.FrameTable.IdWords;
-import io.holdfast.chunk.folder.FrameTable.Row;
+import io.holdfast.chunk.folder.FrameIndexTable.CorruptTable;
+import io.holdfast.chunk.folder.FrameIndexTable.IdWords;
+import io.holdfast.chunk.folder.FrameIndexTable.Row;
 import io.holdfast.chunk.folder.IndexRunFile.Listing;
 import io.holdfast.common.ErrorText;
 import java.io.IOException;
@@ -47,7 +47,7 @@ final class IndexTables {
 
     private static final int MOST_REPAIRS = 3;
 
-    private final IndexRunFolder folder;
+    private final IndexRunManager folder;
     private final PackBackend home;
     private final int runFrames;
     private final SecureRandom salts = new SecureRandom();
@@ -70,7 +70,7 @@ final class IndexTables {
 
     /** A table in its place. What is not final, and {@link #sealed}, is guarded by the monitor of all tables. */
     private static final class Part {
-        final FrameTable table;
+        final FrameIndexTable table;
         final FrameNumbering numbering;
         final int firstPack;
 
@@ -85,14 +85,14 @@ final class IndexTables {
         /** Whether its table has rows that its packs list no more. */
         boolean swept;
 
-        Part(FrameTable table, FrameNumbering numbering, int firstPack) {
+        Part(FrameIndexTable table, FrameNumbering numbering, int firstPack) {
             this.table = table;
             this.numbering = numbering;
             this.firstPack = firstPack;
             this.end = numbering.first();
         }
 
-        Part(FrameTable table, FrameNumbering numbering, List<Listing> listings, int end) {
+        Part(FrameIndexTable table, FrameNumbering numbering, List<Listing> listings, int end) {
             this(table, numbering, listings.getFirst().pack());
             listings.forEach(one -> sealed.put(one.pack(), one));
             this.packs = listings.size();
@@ -104,7 +104,7 @@ final class IndexTables {
         }
     }
 
-    IndexTables(IndexRunFolder folder, PackBackend home, int runFrames) {
+    IndexTables(IndexRunManager folder, PackBackend home, int runFrames) {
         this.folder = folder;
         this.home = home;
         this.runFrames = runFrames;
@@ -148,7 +148,7 @@ final class IndexTables {
                         || parts.getLast().table.size() >= runFrames;
         if (another) {
             FrameNumbering numbering = new FrameNumbering(end(), new BitSet());
-            append(new Part(new HeapFrameTable(salts.nextLong()), numbering, pack));
+            append(new Part(new HeapFrameIndexTable(salts.nextLong()), numbering, pack));
         }
         parts.getLast().packs++;
         return another;
@@ -157,7 +157,7 @@ final class IndexTables {
     /** Adds a frame to the last pack that was begun; it gets the next number. */
     synchronized void add(Row row) {
         Part last = parts.getLast();
-        ((HeapFrameTable) last.table).add(row);
+        ((HeapFrameIndexTable) last.table).add(row);
         last.end++;
     }
 
@@ -184,7 +184,7 @@ final class IndexTables {
         for (Part part : parts) {
             rows += part.isRun() ? 0 : part.table.size();
         }
-        return rows * HeapFrameTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
+        return rows * HeapFrameIndexTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
     }
 
     // ---- reading
@@ -316,7 +316,7 @@ final class IndexTables {
             throw new IOException("its disk gives back other bytes than it was given");
         }
         List<Listing> listings = listings(List.of(part));
-        IndexRunFolder.Rows rows =
+        IndexRunManager.Rows rows =
                 sink -> {
                     for (Listing listing : listings) {
                         requireOpen();
@@ -325,14 +325,14 @@ final class IndexTables {
                         }
                     }
                 };
-        FrameTable table;
+        FrameIndexTable table;
         try {
             table = folder.write(listings, salts.nextLong(), rows);
         } catch (IOException e) {
             if (!fitsHeap(part.table.size())) {
                 throw e;
             }
-            HeapFrameTable inHeap = new HeapFrameTable(salts.nextLong());
+            HeapFrameIndexTable inHeap = new HeapFrameIndexTable(salts.nextLong());
             rows.into(inHeap::add);
             table = inHeap;
         }
@@ -497,7 +497,7 @@ final class IndexTables {
         return unlisted.get(of.getFirst().numbering.first(), of.getLast().end);
     }
 
-    private void copy(List<Part> from, IndexRunFolder.Sink sink) throws IOException {
+    private void copy(List<Part> from, IndexRunManager.Sink sink) throws IOException {
         for (Part part : from) {
             BitSet gaps = gaps(List.of(part));
             FrameNumbering numbering = part.numbering;
@@ -524,7 +524,7 @@ final class IndexTables {
         private static final long serialVersionUID = 1;
     }
 
-    private void replace(List<Part> old, FrameTable table) {
+    private void replace(List<Part> old, FrameIndexTable table) {
         synchronized (this) {
             FrameNumbering numbering =
                     new FrameNumbering(old.getFirst().numbering.first(), gaps(old));

@@ -11,17 +11,18 @@ import java.nio.file.Path;
  * holds the next pack, or 0 when done; if it is missing, the pass restarts. Not thread-safe.
  */
 final class ObjectLockBackfill {
-    static final String FILE = BucketAttachment.FILE + ".catchup";
+    static final String FILE = BucketSettingsFile.FILE + ".catchup";
 
     private static final int PACKS_A_ROUND = 64;
 
     private final Path file;
     private final DiskIo disk;
     private final BucketPackBackend home;
-    private final DeferredObjectLocks locks;
+    private final DeferredObjectLockQueue locks;
     private int next;
 
-    ObjectLockBackfill(Path folder, DiskIo disk, BucketPackBackend home, DeferredObjectLocks locks)
+    ObjectLockBackfill(
+            Path folder, DiskIo disk, BucketPackBackend home, DeferredObjectLockQueue locks)
             throws IOException {
         this.file = folder.resolve(FILE);
         this.disk = disk;

@@ -11,7 +11,7 @@ import java.util.Arrays;
 /**
  * The locations of one pack's bytes, in the bucket and on disk, and its pending work. It is the file
  * {@code packs/0000000001.map}; with the pack's index behind it, it is the pack's map object. Only {@link
- * PackLocationMaps#update} changes one, and only a copy that nobody else sees yet.
+ * PackLocationMapStore#update} changes one, and only a copy that nobody else sees yet.
  *
  * <p>Layout, version 1; numbers are big-endian, a text is a u16 and its bytes, stretches are a u32 count and two u32
  * for each:

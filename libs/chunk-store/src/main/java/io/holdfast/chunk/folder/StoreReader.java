@@ -1,12 +1,12 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameSet;
 import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.PieceCompletenessVerifier;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.Closeable;
@@ -34,7 +34,7 @@ public final class StoreReader implements Closeable {
     private final Path folder;
     private final PackBackend home;
     private final ChunkIndex index;
-    private final CompletenessProof proof = new CompletenessProof();
+    private final PieceCompletenessVerifier proof = new PieceCompletenessVerifier();
     private final List<StartupScanFinding> findings;
 
     /**
@@ -44,7 +44,7 @@ public final class StoreReader implements Closeable {
      */
     public StoreReader(Path folder) throws IOException {
         this.folder = folder;
-        this.home = BucketAttachment.home(folder);
+        this.home = BucketSettingsFile.home(folder);
         StoreStartupScan found = StoreStartupScan.look(folder, home);
         if (found.incarnation().isEmpty()) {
             throw new IOException(
@@ -52,7 +52,8 @@ public final class StoreReader implements Closeable {
                             + folder
                             + ". Mount its disk, and name the folder that has the file STORE.");
         }
-        IndexRunFolder runs = new IndexRunFolder(folder, found.incarnation().get(), null, _ -> {});
+        IndexRunManager runs =
+                new IndexRunManager(folder, found.incarnation().get(), null, _ -> {});
         this.index = new ChunkIndex(runs, home, TABLE_FRAMES);
         try {
             index.load(found, _ -> {});
@@ -160,7 +161,7 @@ public final class StoreReader implements Closeable {
         home.close();
     }
 
-    private final class Indexed implements CompletenessProof.StoredFrames {
+    private final class Indexed implements PieceCompletenessVerifier.StoredFrames {
         private final Runnable beforeNode;
 
         Indexed(Runnable beforeNode) {

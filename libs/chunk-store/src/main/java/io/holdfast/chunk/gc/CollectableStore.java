@@ -2,7 +2,7 @@ package io.holdfast.chunk.gc;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -23,7 +23,7 @@ public interface CollectableStore extends ChunkStore {
      * @throws StoreException.Corrupt when a node cannot be read; nothing was marked
      * @throws IllegalStateException while another mark or sweep is in progress
      */
-    List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
+    List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
             throws IOException;
 
     /**

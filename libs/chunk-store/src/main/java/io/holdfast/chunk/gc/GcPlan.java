@@ -77,7 +77,7 @@ public record GcPlan(
      * @param reason why, in words that many pieces share
      */
     public record Fate(boolean stays, String reason) {
-        /** Of a piece that its job did not report, see {@code EndedJobs}. */
+        /** Of a piece that its job did not report, see {@code EndedJobPieces}. */
         public static final Fate NOBODYS =
                 new Fate(false, "left by a job that is over; in no catalog");
     }
@@ -88,7 +88,7 @@ public record GcPlan(
         /** Of one that a job has made. */
         Fate of(UUID job, ChunkId header);
 
-        /** Whether a part piece is nobody's, see {@code EndedJobs}. */
+        /** Whether a part piece is nobody's, see {@code EndedJobPieces}. */
         default boolean dropsPart(PieceHeader part) {
             return false;
         }

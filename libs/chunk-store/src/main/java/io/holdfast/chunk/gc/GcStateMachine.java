@@ -64,11 +64,11 @@ public final class GcStateMachine {
     private GcStateMachine() {}
 
     /** One step: the same state and event give the same decision. */
-    public static GcDecision step(GcState state, GcEvent event) {
+    public static GcStepResult step(GcState state, GcEvent event) {
         return step(state, event, Rules.ALL);
     }
 
-    static GcDecision step(GcState state, GcEvent event, Rules rules) {
+    static GcStepResult step(GcState state, GcEvent event, Rules rules) {
         return switch (event) {
             case GcEvent.Opened e -> only(opened(state, rules));
             case GcEvent.SessionOpened e -> only(state.withSessions(plus(state, e.session())));
@@ -97,8 +97,8 @@ public final class GcStateMachine {
         return reasons;
     }
 
-    private static GcDecision only(GcState state) {
-        return new GcDecision(state, List.of());
+    private static GcStepResult only(GcState state) {
+        return new GcStepResult(state, List.of());
     }
 
     private static GcState opened(GcState state, Rules rules) {
@@ -121,7 +121,7 @@ public final class GcStateMachine {
 
     // ---- marking
 
-    private static GcDecision mark(GcState state, GcEvent.Order order, Rules rules) {
+    private static GcStepResult mark(GcState state, GcEvent.Order order, Rules rules) {
         List<String> reasons = new ArrayList<>(refusals(state, order, rules));
         state.walk().ifPresent(walk -> reasons.add("mark " + walk.number() + " is in progress"));
         if (state.runs().size() >= GcState.MAX_RUNS) {
@@ -130,7 +130,7 @@ public final class GcStateMachine {
                             + " marks wait to be swept; sweep, or find out what freezes it");
         }
         if (!reasons.isEmpty()) {
-            return new GcDecision(state, List.of(new GcEffect.Refuse(reasons)));
+            return new GcStepResult(state, List.of(new GcEffect.Refuse(reasons)));
         }
         Set<Long> confirms = new TreeSet<>();
         for (Run run : state.runs()) {
@@ -142,7 +142,7 @@ public final class GcStateMachine {
         List<GcEffect> effects = new ArrayList<>();
         GcState next = obey(state, order.epoch(), effects);
         effects.add(new GcEffect.Walk(number));
-        return new GcDecision(
+        return new GcStepResult(
                 next.withWalk(Optional.of(new Walk(number, order, confirms))), effects);
     }
 
@@ -156,7 +156,7 @@ public final class GcStateMachine {
         return state.config().grace().toMillis() * 1000 - (order.leaderMicros() - run.atMicros());
     }
 
-    private static GcDecision walked(GcState state, GcEvent.Walked walked, Rules rules) {
+    private static GcStepResult walked(GcState state, GcEvent.Walked walked, Rules rules) {
         long number = walked.run();
         Walk walk = walk(state, number);
         Set<Long> adopts = new TreeSet<>();
@@ -176,7 +176,7 @@ public final class GcStateMachine {
                         walk.order().leaderMicros() + Math.max(0, lasted),
                         state.sessions(),
                         OptionalLong.empty());
-        return new GcDecision(
+        return new GcStepResult(
                 state.withRuns(runs).withRun(run).withWalk(Optional.empty()),
                 List.of(new GcEffect.Fossilise(number, adopts)));
     }
@@ -196,12 +196,12 @@ public final class GcStateMachine {
 
     // ---- sweeping
 
-    private static GcDecision sweep(
+    private static GcStepResult sweep(
             GcState state, GcEvent.Order order, GcEvent.Standing standing, Rules rules) {
         List<String> reasons = new ArrayList<>(refusals(state, order, rules));
         reasons.addAll(freezes(state, standing, rules));
         if (!reasons.isEmpty()) {
-            return new GcDecision(state, List.of(new GcEffect.Refuse(reasons)));
+            return new GcStepResult(state, List.of(new GcEffect.Refuse(reasons)));
         }
         List<GcEffect> effects = new ArrayList<>();
         GcState next = obey(state, order.epoch(), effects);
@@ -216,7 +216,7 @@ public final class GcStateMachine {
             }
         }
         effects.add(ready.isEmpty() ? new GcEffect.Wait(waiting) : new GcEffect.Delete(ready));
-        return new GcDecision(next, effects);
+        return new GcStepResult(next, effects);
     }
 
     private static Optional<String> unready(

@@ -35,12 +35,12 @@ class BucketPackBackendTest extends PackBackendContractTest {
 
     @Override
     PackBackend open() throws IOException {
-        if (BucketAttachment.settings(folder).isEmpty()) {
-            BucketAttachment.attach(folder, settings(), opener());
+        if (BucketSettingsFile.settings(folder).isEmpty()) {
+            BucketSettingsFile.attach(folder, settings(), opener());
         }
         BucketPackBackend real =
                 (BucketPackBackend)
-                        BucketAttachment.home(
+                        BucketSettingsFile.home(
                                 folder, DiskIo.REAL, opener(), InstantSource.system());
         // No tail is old enough to be sealed, and the bucket has no locks: the log is not asked.
         BucketUploader mover = new BucketUploader(folder, DiskIo.REAL, real, null, null);

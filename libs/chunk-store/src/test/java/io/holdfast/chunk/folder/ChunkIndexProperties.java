@@ -98,7 +98,7 @@ class ChunkIndexProperties {
 
     private void open() throws IOException {
         PackBackend home = new FolderPackBackend(folder, disk);
-        IndexRunFolder runs = new IndexRunFolder(folder, Samples.INCARNATION, disk, news::add);
+        IndexRunManager runs = new IndexRunManager(folder, Samples.INCARNATION, disk, news::add);
         index = new ChunkIndex(runs, home, 2 + random.nextInt(4));
         index.load(StoreStartupScan.look(folder, home), _ -> {});
         publish();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore.TailEntry;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
@@ -75,7 +75,7 @@ class FolderExplainTest {
     private void markTwice() throws IOException {
         for (int i = 0; i < 2; i++) {
             day += 2;
-            assertThat(store.mark(order(), Set.of(gone), EndedJobs.NONE).getLast())
+            assertThat(store.mark(order(), Set.of(gone), EndedJobPieces.NONE).getLast())
                     .isInstanceOf(GcEffect.Fossilise.class);
         }
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ChunkStore.TailEntry;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
@@ -85,7 +85,7 @@ class FolderSweepTest {
     private void markTwice(Set<ChunkId> expired) throws IOException {
         for (int i = 0; i < 2; i++) {
             day += 2;
-            assertThat(store.mark(order(), expired, EndedJobs.NONE).getLast())
+            assertThat(store.mark(order(), expired, EndedJobPieces.NONE).getLast())
                     .isInstanceOf(GcEffect.Fossilise.class);
         }
     }
@@ -177,10 +177,10 @@ class FolderSweepTest {
         store.release(Samples.SESSION);
         UUID client = header.record().client();
         long began = header.record().backupTimeMicros() / 1_000_000;
-        assertThat(new EndedJobs(Map.of(), Map.of(client, began - 1)).disownPart(header))
+        assertThat(new EndedJobPieces(Map.of(), Map.of(client, began - 1)).disownPart(header))
                 .as("with its new keys")
                 .isFalse();
-        EndedJobs ended = new EndedJobs(Map.of(), Map.of(client, began));
+        EndedJobPieces ended = new EndedJobPieces(Map.of(), Map.of(client, began));
         for (int i = 0; i < 2; i++) {
             day += 2;
             store.mark(order(), Set.of(), ended);
@@ -198,7 +198,7 @@ class FolderSweepTest {
         ChunkId reported = put(Samples.SESSION, second);
         store.release(Samples.SESSION);
         UUID job = PieceHeader.parse(second.getLast()).job();
-        EndedJobs ended = new EndedJobs(Map.of(job, Optional.of(reported)));
+        EndedJobPieces ended = new EndedJobPieces(Map.of(job, Optional.of(reported)));
         for (int i = 0; i < 2; i++) {
             day += 2;
             store.mark(order(), Set.of(), ended);
@@ -221,7 +221,7 @@ class FolderSweepTest {
         List<byte[]> other = Samples.pieceFrames(2, 30);
         ChunkId gone = put(Samples.SESSION, other);
         store.release(Samples.SESSION);
-        EndedJobs ended = new EndedJobs(Map.of(header.job(), Optional.empty()));
+        EndedJobPieces ended = new EndedJobPieces(Map.of(header.job(), Optional.empty()));
         day = System.currentTimeMillis() / 86_400_000;
         for (int i = 0; i < 2; i++) {
             day += 2;
@@ -386,9 +386,9 @@ class FolderSweepTest {
         byte[] bytes = Files.readAllBytes(file);
         bytes[(int) node.after().offset() - 5] ^= 1;
         Files.write(file, bytes);
-        assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobs.NONE))
+        assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(StoreException.Corrupt.class);
-        assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobs.NONE))
+        assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(StoreException.Corrupt.class);
         assertThat(sweep()).isInstanceOf(GcEffect.Wait.class);
     }
@@ -478,7 +478,7 @@ class FolderSweepTest {
         store.release(Samples.SESSION);
         if (markedAgain) {
             day += 2;
-            store.mark(order(), expired, EndedJobs.NONE);
+            store.mark(order(), expired, EndedJobPieces.NONE);
         }
         assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
         assertThat(whole(frames)).isTrue();

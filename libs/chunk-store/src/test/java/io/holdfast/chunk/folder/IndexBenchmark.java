@@ -6,7 +6,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientVisibleFrames;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.gc.GcEvent;
@@ -161,7 +161,7 @@ final class IndexBenchmark {
         for (long day = 2; day <= 4; day += 2) {
             GcEvent.Order order =
                     new GcEvent.Order(Epoch.parse("1.local"), day * DAY, day * DAY, 0);
-            store.mark(order, Set.of(), EndedJobs.NONE);
+            store.mark(order, Set.of(), EndedJobPieces.NONE);
         }
         long fossils =
                 store.collected().fossils().values().stream().mapToLong(c -> c.frames()).sum();

@@ -167,7 +167,7 @@ class IndexRunsTest {
         fill();
         UUID other = UUID.randomUUID();
         PackBackend home = new FolderPackBackend(folder, disk);
-        IndexRunFolder runs = new IndexRunFolder(folder, other, disk, news::add);
+        IndexRunManager runs = new IndexRunManager(folder, other, disk, news::add);
         assertThat(runs.open(StoreStartupScan.look(folder, home))).isEmpty();
         assertThat(news).singleElement().asString().contains("another store's");
         assertThat(SimulatedPacks.runs(folder)).isEmpty();
@@ -261,7 +261,7 @@ class IndexRunsTest {
     void readersGoOnWhileAThreadWritesRunsAndClosesOthers() throws Exception {
         PackBackend home = new FolderPackBackend(folder, disk);
         SimulatedPacks.create(folder);
-        IndexRunFolder runs = new IndexRunFolder(folder, Samples.INCARNATION, disk, news::add);
+        IndexRunManager runs = new IndexRunManager(folder, Samples.INCARNATION, disk, news::add);
         ChunkIndex index = new ChunkIndex(runs, home, 4096);
         AtomicBoolean done = new AtomicBoolean();
         Runnable reading =
@@ -304,7 +304,7 @@ class IndexRunsTest {
     @Test
     void newRowsLeaveTheHeapWhileAMergeStandsStill() throws Exception {
         SimulatedPacks.create(folder);
-        IndexRunFolder runs = new IndexRunFolder(folder, Samples.INCARNATION, disk, news::add);
+        IndexRunManager runs = new IndexRunManager(folder, Samples.INCARNATION, disk, news::add);
         ChunkIndex index = new ChunkIndex(runs, new FolderPackBackend(folder, disk), 4096);
         CompletableFuture<Void> merging = new CompletableFuture<>();
         CompletableFuture<Void> mayMerge = new CompletableFuture<>();

@@ -79,10 +79,10 @@ class ObjectLockPlannerTest {
                                 : ByteBuffer.wrap(wide)
                                         .put(lastChild, next.get(id).bytes())
                                         .array();
-        try (PackBackend home = BucketAttachment.home(folder)) {
+        try (PackBackend home = BucketSettingsFile.home(folder)) {
             StoreStartupScan found = StoreStartupScan.look(folder, home);
-            IndexRunFolder runs =
-                    new IndexRunFolder(folder, found.incarnation().orElseThrow(), null, _ -> {});
+            IndexRunManager runs =
+                    new IndexRunManager(folder, found.incarnation().orElseThrow(), null, _ -> {});
             ChunkIndex index = new ChunkIndex(runs, home, 1 << 16);
             try {
                 int last = home.packs().last();

@@ -64,10 +64,10 @@ final class SimulatedPacks {
 
     /** The files of a store's index, by name. */
     static List<Path> runs(Path folder) throws IOException {
-        if (Files.notExists(folder.resolve(IndexRunFolder.NAME))) {
+        if (Files.notExists(folder.resolve(IndexRunManager.NAME))) {
             return List.of();
         }
-        try (var files = Files.list(folder.resolve(IndexRunFolder.NAME))) {
+        try (var files = Files.list(folder.resolve(IndexRunManager.NAME))) {
             return files.sorted().toList();
         }
     }

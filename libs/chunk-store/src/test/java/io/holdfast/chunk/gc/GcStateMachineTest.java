@@ -23,7 +23,7 @@ class GcStateMachineTest {
     private GcState state = GcState.fresh(GcState.Config.DEFAULT, ONE);
 
     private List<GcEffect> step(GcEvent event) {
-        GcDecision decision = GcStateMachine.step(state, event);
+        GcStepResult decision = GcStateMachine.step(state, event);
         state = decision.state();
         return decision.effects();
     }

@@ -1,6 +1,6 @@
 package io.holdfast.node.config;
 
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.common.config.ConfigException.Problem;
 import io.holdfast.common.config.YamlSection;
@@ -242,7 +242,7 @@ final class NodeConfigReader {
     }
 
     private static String missing(Path file) {
-        return FileAccessCheck.denied(file).orElse("no such file: " + file);
+        return UnreadableFileExplainer.denied(file).orElse("no such file: " + file);
     }
 
     private static Optional<NodeConfig.Listen> listen(

@@ -1,7 +1,7 @@
 package io.holdfast.node.init;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
@@ -38,7 +38,8 @@ public final class DedupDomainMoveFields {
 
     /** The number of the client's next move. */
     public static int nextNumber(Resource client) {
-        return move(client).map(move -> DomainMoveOrders.terms(move).getNumber()).orElse(0) + 1;
+        return move(client).map(move -> DomainMoveOrderCrypto.terms(move).getNumber()).orElse(0)
+                + 1;
     }
 
     /** The domains that the client has left, as the texts of their UUIDs. */

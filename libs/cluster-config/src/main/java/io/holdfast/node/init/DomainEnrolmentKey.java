@@ -1,6 +1,6 @@
 package io.holdfast.node.init;
 
-import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
@@ -39,7 +39,7 @@ public final class DomainEnrolmentKey {
     }
 
     /** Of what the passphrase has opened. */
-    public static DomainEnrolmentKey of(UUID domain, DomainSecret opened) {
+    public static DomainEnrolmentKey of(UUID domain, UnlockedDomainKeys opened) {
         return new DomainEnrolmentKey(domain, opened.secret(), opened.recoveryKey().publicKey());
     }
 
@@ -90,7 +90,7 @@ public final class DomainEnrolmentKey {
 
     /** The order that moves a client's agents, which have these keys, into this domain. */
     public DomainMove move(Resource client, List<PublicKey> agents, TlsMaterial administrator) {
-        return DomainMoveOrders.make(
+        return DomainMoveOrderCrypto.make(
                 client.id(),
                 DedupDomainMoveFields.nextNumber(client),
                 domain,

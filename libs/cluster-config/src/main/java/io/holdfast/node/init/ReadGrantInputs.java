@@ -1,6 +1,6 @@
 package io.holdfast.node.init;
 
-import io.holdfast.agent.orders.ReadGrants;
+import io.holdfast.agent.orders.ReadGrantCrypto;
 import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.proto.v1.SettingsDocument;
 import io.holdfast.agent.proto.v1.SettingsPiece;
@@ -92,7 +92,8 @@ public record ReadGrantInputs(
         Reference root = roots(List.of(this), passphrase).getFirst();
         return Base64.getUrlEncoder()
                 .withoutPadding()
-                .encodeToString(ReadGrants.make(header(), root, readers, operator).toByteArray());
+                .encodeToString(
+                        ReadGrantCrypto.make(header(), root, readers, operator).toByteArray());
     }
 
     /**
@@ -162,7 +163,10 @@ public record ReadGrantInputs(
             }
             PrivateKey key = opened.get(header.domain());
             if (key == null) {
-                key = DomainSecret.open(domain(header), passphrase).recoveryKey().privateKey();
+                key =
+                        UnlockedDomainKeys.open(domain(header), passphrase)
+                                .recoveryKey()
+                                .privateKey();
                 opened.put(header.domain(), key);
             }
             return header.recover(key);

@@ -4,7 +4,7 @@ import io.holdfast.chunk.KeySlot;
 import io.holdfast.chunk.LegacyFormatMessage;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
@@ -30,12 +30,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** An MBR file whose {@link MbrKeys} are decrypted and whose signature is verified. Closing it wipes the passphrase. */
+/** An MBR file whose {@link MbrRecoveryKeys} are decrypted and whose signature is verified. Closing it wipes the passphrase. */
 public final class UnlockedMbr implements AutoCloseable {
     private static final Duration SHORT_LIFE = Duration.ofHours(1);
 
     private final Mbr mbr;
-    private final MbrKeys keys;
+    private final MbrRecoveryKeys keys;
     private final CertificateAuthority members;
     private final KeyPair clusterKey;
     private final char[] passphrase;
@@ -43,7 +43,7 @@ public final class UnlockedMbr implements AutoCloseable {
 
     private UnlockedMbr(
             Mbr mbr,
-            MbrKeys keys,
+            MbrRecoveryKeys keys,
             CertificateAuthority members,
             KeyPair clusterKey,
             char[] passphrase,
@@ -62,7 +62,7 @@ public final class UnlockedMbr implements AutoCloseable {
      * @throws IOException also when the file is missing or damaged
      */
     public static void requireKeys(Path file) throws IOException {
-        var _ = MbrBoot.read(file);
+        var _ = MbrNodeBootstrap.read(file);
         if (MbrFormat.keys(TextFiles.decode(Files.readAllBytes(file))).isEmpty()) {
             // Where format 1 kept the root certificate: in a node's folder, and in that of init.
             for (String identity : List.of("identity", "ca/root")) {
@@ -79,7 +79,7 @@ public final class UnlockedMbr implements AutoCloseable {
                         + file
                         + " has no keys: it is a witness', or of version 0.1, or of format 1."
                         + " Nothing was changed. "
-                        + MbrKeys.HOW_TO_GET
+                        + MbrRecoveryKeys.HOW_TO_GET
                         + " A cluster of format 1 has no such keys, and this version of Holdfast"
                         + " cannot read it. "
                         + LegacyFormatMessage.ADVICE);
@@ -94,11 +94,11 @@ public final class UnlockedMbr implements AutoCloseable {
     public static UnlockedMbr open(
             Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
-        UUID cluster = MbrBoot.read(file).cluster();
+        UUID cluster = MbrNodeBootstrap.read(file).cluster();
         String text = TextFiles.decode(Files.readAllBytes(file));
         Path sealed = Files.createTempDirectory("holdfast-mbr-");
         try {
-            MbrKeys keys = MbrKeys.in(text).orElseThrow(() -> noKeys(file));
+            MbrRecoveryKeys keys = MbrRecoveryKeys.in(text).orElseThrow(() -> noKeys(file));
             keys.issuer().save(sealed);
             CertificateAuthority members =
                     CertificateAuthority.open(
@@ -163,8 +163,8 @@ public final class UnlockedMbr implements AutoCloseable {
     }
 
     /** Opens a dedup domain with the same passphrase. */
-    public DomainSecret open(DomainKeyResource key) throws IOException, WrongPassphrase {
-        return DomainSecret.open(key, passphrase);
+    public UnlockedDomainKeys open(DomainKeyResource key) throws IOException, WrongPassphrase {
+        return UnlockedDomainKeys.open(key, passphrase);
     }
 
     /** A new identity for an hour, in memory. */
@@ -198,7 +198,7 @@ public final class UnlockedMbr implements AutoCloseable {
             Mbr newest,
             String name,
             MemberCredentials credentials,
-            Map<UUID, DomainSecret> domains)
+            Map<UUID, UnlockedDomainKeys> domains)
             throws IOException {
         Path context =
                 OperatorFolder.fill(
@@ -208,7 +208,7 @@ public final class UnlockedMbr implements AutoCloseable {
                         name,
                         credentials,
                         keys.issuer());
-        for (Map.Entry<UUID, DomainSecret> domain : domains.entrySet()) {
+        for (Map.Entry<UUID, UnlockedDomainKeys> domain : domains.entrySet()) {
             DomainEnrolmentKey.of(domain.getKey(), domain.getValue())
                     .save(OperatorContext.read(context).identity());
         }

@@ -3,7 +3,7 @@ package io.holdfast.node.resourcefile;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.resourcefile.ResourceYamlFile.Entry;
 import io.holdfast.standard.BooleanParser;
 import io.holdfast.standard.FormatException;
@@ -62,7 +62,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
      * @param fields what becomes of each of its fields that changes
      */
     public record Change(
-            Verb verb, ResourceKind kind, ResourceView resource, List<Difference> fields) {
+            Verb verb, EditableResourceType kind, ResourceView resource, List<Difference> fields) {
         /** Copies the list. */
         public Change {
             fields = List.copyOf(fields);
@@ -116,13 +116,13 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
             throws ConfigException {
         Map<String, ResourceView> known = new LinkedHashMap<>();
         for (ResourceView view : record) {
-            ResourceKind.of(ResourceView.typeOf(view.type()))
+            EditableResourceType.of(ResourceView.typeOf(view.type()))
                     .ifPresent(kind -> known.put(kind.called(view.name()), view));
         }
         List<Change> changes = new ArrayList<>();
         List<ConfigException.Problem> problems = new ArrayList<>();
         Set<String> wanted = new HashSet<>();
-        Set<ResourceKind> kinds = new HashSet<>();
+        Set<EditableResourceType> kinds = new HashSet<>();
         for (Entry entry : file.entries()) {
             wanted.add(entry.kind().called(entry.name()));
             kinds.add(entry.kind());
@@ -140,7 +140,8 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         List<String> others = new ArrayList<>();
         List<Change> removals = new ArrayList<>();
         known.forEach((called, view) -> {
-            ResourceKind kind = ResourceKind.of(ResourceView.typeOf(view.type())).orElseThrow();
+            EditableResourceType kind =
+                    EditableResourceType.of(ResourceView.typeOf(view.type())).orElseThrow();
             if (wanted.contains(called)) {
                 return;
             }
@@ -163,7 +164,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     /** What one resource needs to become as some words say; empty when it is so. */
     public static Optional<Change> change(
             Entry entry, Optional<ResourceView> known, Supplier<UUID> ids) {
-        ResourceKind kind = entry.kind();
+        EditableResourceType kind = entry.kind();
         Optional<Resource> old = known.map(ResourceView::toResource).map(ResourceFields::canonical);
         Resource next =
                 kind.resource(
@@ -198,14 +199,16 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                     "'"
                             + before.get("domainKey")
                             + "', which it has; or '"
-                            + ClusterInit.DOMAIN_KEY
+                            + ClusterFolderCreator.DOMAIN_KEY
                             + "', to move it there");
         }
         if (fields.isEmpty()) {
             fields.add(
                     new Difference(
-                            ResourceKind.COMMENT,
-                            old.map(o -> o.optional().getOrDefault(ResourceKind.COMMENT, ""))
+                            EditableResourceType.COMMENT,
+                            old.map(o ->
+                                            o.optional()
+                                                    .getOrDefault(EditableResourceType.COMMENT, ""))
                                     .orElse(""),
                             entry.comment()));
         }
@@ -260,13 +263,14 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         Map<String, String> holders = new HashMap<>();
         List<ConfigException.Problem> problems = new ArrayList<>();
         for (Entry entry : file.entries()) {
-            if (entry.kind() != ResourceKind.CLIENT
+            if (entry.kind() != EditableResourceType.CLIENT
                     || BooleanParser.tryParse(entry.words().getOrDefault("retired", ""))
                             .orElse(false)) {
                 continue;
             }
             for (String key : List.of("address", "drAddress")) {
-                String address = ResourceKind.withAgentPort(entry.words().getOrDefault(key, ""));
+                String address =
+                        EditableResourceType.withAgentPort(entry.words().getOrDefault(key, ""));
                 String holder =
                         address.isEmpty() ? null : holders.putIfAbsent(address, entry.name());
                 if (holder != null) {

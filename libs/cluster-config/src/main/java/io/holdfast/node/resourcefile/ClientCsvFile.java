@@ -1,7 +1,7 @@
 package io.holdfast.node.resourcefile;
 
 import io.holdfast.common.config.ConfigException;
-import io.holdfast.node.resourcefile.CsvRows.Row;
+import io.holdfast.node.resourcefile.CsvRowParser.Row;
 import io.holdfast.standard.Letters;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -68,7 +68,11 @@ public final class ClientCsvFile {
                 Integer before = lines.putIfAbsent(name, row.line());
                 entries.add(
                         new ResourceYamlFile.Entry(
-                                ResourceKind.CLIENT, name, values(columns, cells), "", row.line()));
+                                EditableResourceType.CLIENT,
+                                name,
+                                values(columns, cells),
+                                "",
+                                row.line()));
                 if (!NAME.matcher(name).matches()) {
                     wrong = "expected a name of letters, digits, '.', '_' and '-', at most 63";
                 } else if (before != null) {
@@ -98,7 +102,7 @@ public final class ClientCsvFile {
             for (char separator : SEPARATORS) {
                 if (isHeader(line, separator)) {
                     ignored.forEach(warnings);
-                    return CsvRows.read(
+                    return CsvRowParser.read(
                             file,
                             String.join("\n", lines.subList(i, lines.size())),
                             i + 1,
@@ -123,7 +127,7 @@ public final class ClientCsvFile {
     private static Map<String, Integer> columns(String file, Row header, Consumer<String> warnings)
             throws ConfigException {
         Map<String, String> known = new HashMap<>(Map.of(NAME_COLUMN, NAME_COLUMN));
-        ResourceKind.CLIENT
+        EditableResourceType.CLIENT
                 .fields()
                 .forEach(field -> known.put(columnKey(field.key()), field.key()));
         Map<String, Integer> columns = new HashMap<>();
@@ -160,7 +164,7 @@ public final class ClientCsvFile {
 
     private static Map<String, String> values(Map<String, Integer> columns, List<String> cells) {
         Map<String, String> values = new LinkedHashMap<>();
-        for (ResourceField field : ResourceKind.CLIENT.fields()) {
+        for (ResourceField field : EditableResourceType.CLIENT.fields()) {
             Integer at = columns.get(field.key());
             if (at != null && !cells.get(at).isEmpty()) {
                 values.put(field.key(), value(field, cells.get(at)));

@@ -12,7 +12,7 @@ public final class ResourceFileSchema {
     /** As a value to be printed in JSON. */
     public static Map<String, Object> of() {
         Map<String, Object> sections = new LinkedHashMap<>();
-        for (ResourceKind kind : ResourceKind.values()) {
+        for (EditableResourceType kind : EditableResourceType.values()) {
             Map<String, Object> section = new LinkedHashMap<>();
             section.put("description", kind.description());
             section.put("type", List.of("object", "null"));
@@ -28,7 +28,7 @@ public final class ResourceFileSchema {
         return schema;
     }
 
-    private static Map<String, Object> entry(ResourceKind kind) {
+    private static Map<String, Object> entry(EditableResourceType kind) {
         Map<String, Object> properties = new LinkedHashMap<>();
         List<String> required = new ArrayList<>();
         for (ResourceField field : kind.fields()) {

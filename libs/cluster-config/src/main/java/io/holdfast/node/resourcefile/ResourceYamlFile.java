@@ -64,7 +64,11 @@ public record ResourceYamlFile(List<Entry> entries) {
      * @param line where it stands, 1-based
      */
     public record Entry(
-            ResourceKind kind, String name, Map<String, String> words, String comment, int line) {
+            EditableResourceType kind,
+            String name,
+            Map<String, String> words,
+            String comment,
+            int line) {
         /** Copies the map in its order. */
         public Entry {
             words = java.util.Collections.unmodifiableMap(new LinkedHashMap<>(words));
@@ -91,13 +95,13 @@ public record ResourceYamlFile(List<Entry> entries) {
                         name,
                         text,
                         "sections: "
-                                + Arrays.stream(ResourceKind.values())
-                                        .map(ResourceKind::section)
+                                + Arrays.stream(EditableResourceType.values())
+                                        .map(EditableResourceType::section)
                                         .collect(Collectors.joining(", ")),
                         problems);
         List<String> lines = text.lines().toList();
         List<Entry> entries = new ArrayList<>();
-        for (ResourceKind kind : ResourceKind.values()) {
+        for (EditableResourceType kind : EditableResourceType.values()) {
             if (!top.keys().contains(kind.section()) || isEmpty(top, kind.section())) {
                 continue;
             }
@@ -160,7 +164,8 @@ public record ResourceYamlFile(List<Entry> entries) {
         return false;
     }
 
-    private static Entry entry(ResourceKind kind, YamlSection section, String key, String comment) {
+    private static Entry entry(
+            EditableResourceType kind, YamlSection section, String key, String comment) {
         YamlSection body = section.section(key, false);
         Map<String, String> words = new LinkedHashMap<>();
         for (ResourceField field : kind.fields()) {
@@ -189,7 +194,7 @@ public record ResourceYamlFile(List<Entry> entries) {
             YamlSection notes = body.section("notes", false);
             for (String note : notes.keys()) {
                 notes.text(note, false, "a text")
-                        .ifPresent(value -> words.put(ResourceKind.NOTE + note, value));
+                        .ifPresent(value -> words.put(EditableResourceType.NOTE + note, value));
             }
         }
         body.end();
@@ -208,7 +213,7 @@ public record ResourceYamlFile(List<Entry> entries) {
      */
     public static String print(List<Resource> resources, List<String> header) {
         List<NodeTuple> sections = new ArrayList<>();
-        for (ResourceKind kind : ResourceKind.values()) {
+        for (EditableResourceType kind : EditableResourceType.values()) {
             List<NodeTuple> body =
                     resources.stream()
                             .filter(r -> r.type() == kind.type())
@@ -236,9 +241,9 @@ public record ResourceYamlFile(List<Entry> entries) {
         return text.toString();
     }
 
-    private static NodeTuple tuple(ResourceKind kind, Resource resource) {
+    private static NodeTuple tuple(EditableResourceType kind, Resource resource) {
         ScalarNode key = scalar(resource.name(), false);
-        String comment = resource.optional().getOrDefault(ResourceKind.COMMENT, "");
+        String comment = resource.optional().getOrDefault(EditableResourceType.COMMENT, "");
         if (!comment.isEmpty()) {
             key.setBlockComments(comment.lines().map(ResourceYamlFile::comment).toList());
         }
@@ -246,10 +251,12 @@ public record ResourceYamlFile(List<Entry> entries) {
         List<NodeTuple> notes = new ArrayList<>();
         kind.words(resource)
                 .forEach((word, value) -> {
-                    if (word.startsWith(ResourceKind.NOTE)) {
+                    if (word.startsWith(EditableResourceType.NOTE)) {
                         notes.add(
                                 new NodeTuple(
-                                        scalar(word.substring(ResourceKind.NOTE.length()), false),
+                                        scalar(
+                                                word.substring(EditableResourceType.NOTE.length()),
+                                                false),
                                         scalar(value, false)));
                     } else {
                         fields.add(new NodeTuple(scalar(word, false), value(kind, word, value)));
@@ -261,7 +268,7 @@ public record ResourceYamlFile(List<Entry> entries) {
         return new NodeTuple(key, mapping(fields));
     }
 
-    private static Node value(ResourceKind kind, String word, String value) {
+    private static Node value(EditableResourceType kind, String word, String value) {
         Optional<ResourceField> field =
                 kind.fields().stream().filter(f -> f.key().equals(word)).findFirst();
         boolean alone = field.filter(ResourceField::required).isPresent() && !value.contains("\n");
@@ -275,7 +282,7 @@ public record ResourceYamlFile(List<Entry> entries) {
 
     /** The comment that a resource keeps; empty for none. */
     public static String comment(ResourceView resource) {
-        return resource.optional().getOrDefault(ResourceKind.COMMENT, "");
+        return resource.optional().getOrDefault(EditableResourceType.COMMENT, "");
     }
 
     private static CommentLine comment(String line) {

@@ -46,7 +46,7 @@ class NodeReadmissionTest {
                         "127.50.4.4",
                         "0 1 * * *",
                         Optional.empty());
-        new ClusterInit(InstantSource.system(), new SecureRandom())
+        new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
                 .create(folder, plan, "ada", "correct horse".toCharArray());
         config = NodeConfig.load(folder.resolve("nodes/d1/node.yml"));
         promise = config.data().resolve("promise");

@@ -108,7 +108,7 @@ class ResourceYamlFileTest {
         assertThat(first.changes()).hasSize(7).allMatch(c -> c.verb() == Verb.ADD);
         assertThat(first.changes().getLast().kind())
                 .as("after its group")
-                .isEqualTo(ResourceKind.CLIENT);
+                .isEqualTo(EditableResourceType.CLIENT);
         apply(first);
         assertThat(plan(COMPANY, true).isEmpty()).as("it is so now").isTrue();
         String text = printed();
@@ -256,7 +256,7 @@ class ResourceYamlFileTest {
     @Test
     void theSchemaKnowsEachField() {
         String schema = ResourceFileSchema.of().toString();
-        for (ResourceKind kind : ResourceKind.values()) {
+        for (EditableResourceType kind : EditableResourceType.values()) {
             assertThat(schema).contains(kind.section() + "={");
             kind.fields().forEach(f -> assertThat(schema).contains(f.key() + "={"));
         }

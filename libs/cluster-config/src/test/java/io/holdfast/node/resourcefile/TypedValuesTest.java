@@ -11,9 +11,9 @@ import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Commands, files and forms all make their resources through {@link ResourceKind#resource}. */
+/** Commands, files and forms all make their resources through {@link EditableResourceType#resource}. */
 class TypedValuesTest {
-    private static Map<String, String> stored(ResourceKind kind, String key, String typed) {
+    private static Map<String, String> stored(EditableResourceType kind, String key, String typed) {
         Map<String, String> words =
                 new HashMap<>(
                         switch (kind) {
@@ -75,7 +75,7 @@ class TypedValuesTest {
                     ALERT | gather | 1 min 30 s | 90s
                     """)
     void storesTheFormThatOlderNodesRead(
-            ResourceKind kind, String key, String typed, String stored) {
+            EditableResourceType kind, String key, String typed, String stored) {
         assertThat(stored(kind, key, typed)).containsEntry(key, stored);
     }
 
@@ -98,7 +98,8 @@ class TypedValuesTest {
                     CLIENT | bandwidth | 20Mb | for bits
                     CLIENT | critical | maybe | true or false
                     """)
-    void refusesWhatIsAmbiguous(ResourceKind kind, String key, String typed, String advice) {
+    void refusesWhatIsAmbiguous(
+            EditableResourceType kind, String key, String typed, String advice) {
         assertThatThrownBy(() -> stored(kind, key, typed))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContainingAll(key, advice);

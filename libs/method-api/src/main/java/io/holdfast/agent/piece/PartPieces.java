@@ -227,7 +227,7 @@ public final class PartPieces {
         return () -> {
             ended.countDown();
             // A save under way is let end: an interrupted one would cost the session.
-            JobThreads.join(thread);
+            JobThreadJoiner.join(thread);
         };
     }
 

@@ -38,7 +38,7 @@ public final class PieceWriter {
     private final ClientKeys keys;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final ChunkSink.Shared shared;
+    private final ChunkUploader.Shared shared;
     private final PartPieces parts;
     private volatile List<Contents> beside = List.of();
     private volatile boolean hasTop;
@@ -108,7 +108,7 @@ public final class PieceWriter {
         this.keys = keys;
         this.storage = storage;
         this.monitor = monitor;
-        this.shared = new ChunkSink.Shared(storage, monitor);
+        this.shared = new ChunkUploader.Shared(storage, monitor);
         this.parts = new PartPieces(spec, keys, storage, monitor, notes, shared.unsent);
         shared.onSent(parts::sent);
     }
@@ -137,7 +137,7 @@ public final class PieceWriter {
             monitor.checkCancelled();
             source.beforeCommit();
             return commit(root, contents);
-        } catch (ChunkSink.Failed e) {
+        } catch (ChunkUploader.Failed e) {
             throw Objects.requireNonNull(e.getCause());
         } catch (CancellationException e) {
             parts.trySave();
@@ -201,7 +201,7 @@ public final class PieceWriter {
      * mistake them for read errors. The source must let them propagate to {@link PieceWriter#write}.
      */
     public final class Lane {
-        private final ChunkSink sink = new ChunkSink(shared, new ChunkSealer(keys));
+        private final ChunkUploader sink = new ChunkUploader(shared, new ChunkSealer(keys));
         private final ManifestWriter manifest = new ManifestWriter(sink::node);
         private @Nullable Chunker chunker;
 

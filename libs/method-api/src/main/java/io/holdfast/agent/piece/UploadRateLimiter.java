@@ -2,7 +2,7 @@ package io.holdfast.agent.piece;
 
 import io.github.bucket4j.Bucket;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.common.TokenBuckets;
+import io.holdfast.common.TokenBucketFactory;
 import io.holdfast.storage.client.FrameSink;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +28,7 @@ public final class UploadRateLimiter {
     /** A pace that has sent nothing yet. */
     public UploadRateLimiter(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        this.time = TokenBuckets.full(BURST_NANOS, Duration.ofNanos(1), nanoClock);
+        this.time = TokenBucketFactory.full(BURST_NANOS, Duration.ofNanos(1), nanoClock);
         time.tryConsumeAsMuchAsPossible();
     }
 

@@ -83,7 +83,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
 
     private void requireProgram(StoredDump stored, String folder, String role) throws IOException {
         try {
-            var _ = AdminConfigFiles.program(home, folder, role);
+            var _ = AgentAllowListFiles.program(home, folder, role);
         } catch (JobFailed e) {
             throw stored.forLackOfTrust(String.valueOf(e.getMessage()));
         }
@@ -102,9 +102,9 @@ public record ExecMethod(String name, String version, Path home) implements Stre
 
     private ExternalProgram program(Identifier identifier, Matcher location, String role)
             throws IOException {
-        ExternalProgram program = AdminConfigFiles.program(home, location.group(1), role);
+        ExternalProgram program = AgentAllowListFiles.program(home, location.group(1), role);
         Path list = home.resolve("exec").resolve(location.group(1)).resolve("parameters");
-        List<String> allowed = AdminConfigFiles.lines(list, list);
+        List<String> allowed = AgentAllowListFiles.lines(list, list);
         Parameters ofNode = StreamMethod.restoring(List.of(), List.of());
         for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
             String word =

@@ -206,9 +206,9 @@ public final class HookRunner {
                             + " may run. Put it there, or correct the "
                             + namer);
         }
-        AdminConfigFiles.requireExecutable(program);
+        AgentAllowListFiles.requireExecutable(program);
         for (Path path : new Path[] {folder, program.toRealPath()}) {
-            if (!AdminConfigFiles.isOwn(path)) {
+            if (!AgentAllowListFiles.isOwn(path)) {
                 throw new IOException(
                         "Users other than root and the "
                                 + runner

@@ -2,7 +2,7 @@ package io.holdfast.agent.stream;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobThreads;
+import io.holdfast.agent.piece.JobThreadJoiner;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -214,7 +214,7 @@ public final class RunningProgram implements AutoCloseable {
 
     private void check(long since) throws IOException {
         monitor.checkCancelled();
-        JobThreads.rethrow(broken);
+        JobThreadJoiner.rethrow(broken);
         if (closed) {
             throw new JobFailed(name + " was killed");
         }

@@ -30,7 +30,7 @@ final class BinlogDatabaseMatcher {
     }
 
     /** Whether the event makes its transaction one of this database. */
-    boolean owns(BinlogEvent event) throws JobFailed {
+    boolean owns(BinlogEventHead event) throws JobFailed {
         return event.database().equals(inLog) && !CONTROL.matcher(event.statement()).lookingAt();
     }
 

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** A binary log in which each event is kept, blanked or replaced. Holds one block at a time, however long an event is. */
 abstract class BinlogEditingStream extends BlockInputStream {
     private final InputStream in;
-    private long unread = BinlogEvent.FIRST;
+    private long unread = BinlogEventHead.FIRST;
     private boolean blanks;
 
     /** @param end of the last whole event, as a {@link BinlogEventReader} over the same bytes has found it */
@@ -18,27 +18,27 @@ abstract class BinlogEditingStream extends BlockInputStream {
     }
 
     /** Decides on an event, by one call of {@link #keep}, {@link #blank} or {@link #replace}, and answers what that does. */
-    abstract byte[] edit(BinlogEvent event) throws IOException;
+    abstract byte[] edit(BinlogEventHead event) throws IOException;
 
     /** Whether no later event is wanted. */
     boolean isOver() {
         return false;
     }
 
-    final byte[] keep(BinlogEvent event) {
+    final byte[] keep(BinlogEventHead event) {
         unread = event.unread();
         blanks = false;
         return event.head();
     }
 
-    final byte[] blank(BinlogEvent event, String note) {
+    final byte[] blank(BinlogEventHead event, String note) {
         unread = event.unread();
         blanks = true;
         return event.blankHead(note);
     }
 
     /** @param instead a whole event, or no bytes */
-    final byte[] replace(BinlogEvent event, byte[] instead) throws IOException {
+    final byte[] replace(BinlogEventHead event, byte[] instead) throws IOException {
         ByteStreams.skipFully(in, event.unread());
         return instead;
     }
@@ -46,12 +46,12 @@ abstract class BinlogEditingStream extends BlockInputStream {
     @Override
     protected final byte[] next() throws IOException {
         if (unread > 0) {
-            byte[] part = in.readNBytes((int) Math.min(unread, BinlogEvent.MOST_BYTES));
+            byte[] part = in.readNBytes((int) Math.min(unread, BinlogEventHead.MOST_BYTES));
             unread -= part.length;
             return blanks ? new byte[part.length] : part;
         }
         while (!isOver()) {
-            Optional<BinlogEvent> event = BinlogEvent.read(in);
+            Optional<BinlogEventHead> event = BinlogEventHead.read(in);
             if (event.isEmpty()) {
                 break;
             }

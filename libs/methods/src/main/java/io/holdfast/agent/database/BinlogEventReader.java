@@ -9,8 +9,8 @@ import java.util.Optional;
 /** Reads the complete events of a binary log, from its first byte on. Not thread-safe. */
 final class BinlogEventReader {
     private final InputStream in;
-    private long unread = BinlogEvent.FIRST;
-    private long end = BinlogEvent.FIRST;
+    private long unread = BinlogEventHead.FIRST;
+    private long end = BinlogEventHead.FIRST;
     private boolean mayBreakOff;
 
     BinlogEventReader(InputStream in) {
@@ -22,14 +22,14 @@ final class BinlogEventReader {
      *
      * @throws EOFException when the log breaks off within an event, unless its server has died there
      */
-    Optional<BinlogEvent> next() throws IOException {
+    Optional<BinlogEventHead> next() throws IOException {
         try {
             ByteStreams.skipFully(in, unread);
             unread = 0;
-            Optional<BinlogEvent> next = BinlogEvent.read(in);
+            Optional<BinlogEventHead> next = BinlogEventHead.read(in);
             if (next.isPresent()) {
-                BinlogEvent event = next.get();
-                mayBreakOff |= end == BinlogEvent.FIRST && event.saysInUse();
+                BinlogEventHead event = next.get();
+                mayBreakOff |= end == BinlogEventHead.FIRST && event.saysInUse();
                 ByteStreams.skipFully(in, event.unread());
                 end += event.size();
             }

@@ -64,7 +64,7 @@ final class BinlogTimeFilter {
         BinlogEventReader walk = new BinlogEventReader(in);
         try {
             while (!reached) {
-                BinlogEvent event = walk.next().orElse(null);
+                BinlogEventHead event = walk.next().orElse(null);
                 if (event == null) {
                     break;
                 }
@@ -82,14 +82,14 @@ final class BinlogTimeFilter {
                 }
             }
         } catch (EOFException e) {
-            throw BinlogEvent.damaged();
+            throw BinlogEventHead.damaged();
         }
         // The decoder rolls back a transaction that has no end.
         log.end = walk.end();
         return log;
     }
 
-    private boolean isLate(BinlogEvent event) {
+    private boolean isLate(BinlogEventHead event) {
         return event.seconds() >= until.getEpochSecond();
     }
 
@@ -104,9 +104,9 @@ final class BinlogTimeFilter {
         private final String xid;
         private boolean own;
 
-        Transaction(Log log, BinlogEvent first, boolean afterDump) throws JobFailed {
+        Transaction(Log log, BinlogEventHead first, boolean afterDump) throws JobFailed {
             if (log.transactions == MOST_TRANSACTIONS) {
-                throw BinlogEvent.damaged();
+                throw BinlogEventHead.damaged();
             }
             this.log = log;
             this.number = log.transactions++;
@@ -117,7 +117,7 @@ final class BinlogTimeFilter {
             this.xid = prepares || ends ? first.xid() : "";
         }
 
-        void add(BinlogEvent event) throws JobFailed {
+        void add(BinlogEventHead event) throws JobFailed {
             String statement = event.statement();
             if (ends) {
                 if (statement.startsWith("XA ")) {
@@ -226,7 +226,7 @@ final class BinlogTimeFilter {
 
         /** The events before the first transaction describe the log. */
         @Override
-        byte[] edit(BinlogEvent event) throws IOException {
+        byte[] edit(BinlogEventHead event) throws IOException {
             if (event.begins()) {
                 number++;
                 xa = event.beginsXa();

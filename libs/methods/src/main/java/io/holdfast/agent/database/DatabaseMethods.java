@@ -13,7 +13,7 @@ public final class DatabaseMethods {
     public static List<Method> methods(Path home, String version) {
         return List.of(
                 new PostgresMethod(version, home),
-                new PgBaseMethod(version, home),
+                new PgBaseBackupMethod(version, home),
                 new MariaDbMethod("mariadb", version, home),
                 new MariaDbMethod("mysql", version, home),
                 new SqliteMethod(version, home),

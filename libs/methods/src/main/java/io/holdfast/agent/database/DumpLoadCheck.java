@@ -87,11 +87,11 @@ public record DumpLoadCheck(Path home) {
         JobMonitor monitor = new JobMonitor((_, _, _) -> {});
         AtomicReference<String> stopped = new AtomicReference<>("");
         try {
-            DatabaseConnection server = settings(source);
+            DatabaseConnectionConfig server = settings(source);
             if (!server.allowsScratchServer()) {
                 return bytesOnly("Scratch servers are switched off in " + server.file());
             }
-            if (DatabaseConnection.ifRoot("root").isEmpty()) {
+            if (DatabaseConnectionConfig.ifRoot("root").isEmpty()) {
                 return bytesOnly("Only an agent that runs as root can confine a scratch server");
             }
             StoredDump stored = StoredDump.forScratchServer(piece, path, monitor);
@@ -103,7 +103,7 @@ public record DumpLoadCheck(Path home) {
                                 .name("scratch-watch")
                                 .start(() -> watch(folder, job, monitor, stopped));
                 try {
-                    return load(ScratchServers.start(sandbox, source, stored));
+                    return load(ScratchServerLauncher.start(sandbox, source, stored));
                 } finally {
                     watch.interrupt();
                 }
@@ -117,16 +117,16 @@ public record DumpLoadCheck(Path home) {
     }
 
     /** Those of the source's own server; a stand-in may know only its main one. */
-    private DatabaseConnection settings(Source source) throws IOException {
+    private DatabaseConnectionConfig settings(Source source) throws IOException {
         boolean isBase = source.method().equals("pgbase");
-        String kind = isBase ? PgInstance.KIND : source.method();
+        String kind = isBase ? PgClientRunner.KIND : source.method();
         try {
             return isBase
-                    ? DatabaseConnection.named(home, kind, source.what())
-                    : DatabaseConnection.of(
+                    ? DatabaseConnectionConfig.named(home, kind, source.what())
+                    : DatabaseConnectionConfig.of(
                             home, kind, source.identifier(Endpoint.of("localhost", 1), "READ"));
         } catch (JobFailed unknown) {
-            return DatabaseConnection.named(home, kind, DatabaseConnection.MAIN);
+            return DatabaseConnectionConfig.named(home, kind, DatabaseConnectionConfig.MAIN);
         }
     }
 
@@ -150,7 +150,7 @@ public record DumpLoadCheck(Path home) {
     }
 
     /** An object may fail only because it needs what the real server has, such as another database. */
-    private static DumpCheck.Builder load(ScratchServers.Loader loader) throws IOException {
+    private static DumpCheck.Builder load(ScratchServerLauncher.Loader loader) throws IOException {
         String why;
         try {
             loader.load(false);
@@ -158,7 +158,7 @@ public record DumpLoadCheck(Path home) {
         } catch (JobFailed e) {
             why = String.valueOf(e.getMessage());
         }
-        if (why.contains(UndoableRestore.SKIP_FAILED)) {
+        if (why.contains(RestoreUndoLog.SKIP_FAILED)) {
             try {
                 loader.load(true);
                 return result(

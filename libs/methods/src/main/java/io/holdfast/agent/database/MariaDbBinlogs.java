@@ -26,12 +26,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The binary logs of a local MariaDB server. One database's part is stored ({@link SingleDatabaseBinlog}), and decoded in a restore, which may
+ * The binary logs of a local MariaDB server. One database's part is stored ({@link BinlogDatabaseFilter}), and decoded in a restore, which may
  * give it another name. A position is {@code FILE,OFFSET,BIRTH}: the file's first bytes tell it from another server's of that name.
  *
  * @param folder where the server writes them
  */
-record MariaDbBinlogs(MariaDbInstance server, Path folder) {
+record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     private static final String FILE = "(\\w[\\w.-]{0,150})";
     private static final Pattern IN_DUMP =
             Pattern.compile(
@@ -51,8 +51,8 @@ record MariaDbBinlogs(MariaDbInstance server, Path folder) {
                     "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
 
     /** The logs, where they can be played again; else the job's log says why not. */
-    static Optional<MariaDbBinlogs> of(MariaDbInstance server, String database, JobMonitor monitor)
-            throws IOException {
+    static Optional<MariaDbBinlogs> of(
+            MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
         if (server.server().get("logs").filter("no"::equals).isPresent()) {
             return Optional.empty();
         }
@@ -70,7 +70,7 @@ record MariaDbBinlogs(MariaDbInstance server, Path folder) {
             } else if (folder == null || !Files.isReadable(folder)) {
                 why = "this agent cannot read " + folder;
             } else {
-                Optional<String> problem = BinlogCoverage.problem(server, database, monitor);
+                Optional<String> problem = BinlogCoverageCheck.problem(server, database, monitor);
                 if (problem.isEmpty()) {
                     return Optional.of(new MariaDbBinlogs(server, folder));
                 }
@@ -116,7 +116,7 @@ record MariaDbBinlogs(MariaDbInstance server, Path folder) {
         if (!from.matches() || !birth(from.group(1)).equals(from.group(3))) {
             throw new JobFailed("that one was of another server, or its logs were reset");
         }
-        BinlogCoverage.requireNoGap(server, logs);
+        BinlogCoverageCheck.requireNoGap(server, logs);
         List<String[]> files =
                 server.sql(logs.monitor(), "", "SHOW BINARY LOGS")
                         .lines()
@@ -137,9 +137,9 @@ record MariaDbBinlogs(MariaDbInstance server, Path folder) {
             throws IOException {
         try (InputStream first = new BufferedInputStream(ByteStreams.limit(open(name), size));
                 InputStream again = new BufferedInputStream(open(name))) {
-            SingleDatabaseBinlog own;
+            BinlogDatabaseFilter own;
             try {
-                own = new SingleDatabaseBinlog(database, first);
+                own = new BinlogDatabaseFilter(database, first);
             } catch (EOFException | JobFailed e) {
                 throw new JobFailed("the binary log " + name + " is damaged");
             }
@@ -155,8 +155,8 @@ record MariaDbBinlogs(MariaDbInstance server, Path folder) {
      * original database fails, and does not hit it.
      */
     static void play(
-            MariaDbInstance server,
-            MariaDbInstance guest,
+            MariaDbClientRunner server,
+            MariaDbClientRunner guest,
             StoredDump base,
             String original,
             String copy,

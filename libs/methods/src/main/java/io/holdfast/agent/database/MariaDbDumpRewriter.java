@@ -43,7 +43,8 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
         return Pattern.compile(
                 "(?<![\\w$.`'\"@-])(?:%s|\"%2$s\"|%2$s)\\."
                         .formatted(
-                                Pattern.quote(MariaDbInstance.quoted(name)), Pattern.quote(name)));
+                                Pattern.quote(MariaDbClientRunner.quoted(name)),
+                                Pattern.quote(name)));
     }
 
     @Override

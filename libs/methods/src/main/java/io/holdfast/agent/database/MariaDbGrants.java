@@ -47,7 +47,7 @@ final class MariaDbGrants {
     /** Whether the privilege is global, and not partially revoked for the database. */
     boolean global(String privilege, String database) {
         return on(grants, ANY, ANY).anyMatch(grant -> grant.has(privilege))
-                && on(revokes, MariaDbInstance.quoted(database), ANY)
+                && on(revokes, MariaDbClientRunner.quoted(database), ANY)
                         .noneMatch(grant -> grant.has(privilege));
     }
 
@@ -56,7 +56,7 @@ final class MariaDbGrants {
         Map<String, Boolean> byPattern = new HashMap<>();
         Map<String, Boolean> byName = new HashMap<>();
         for (Grant grant : grants) {
-            String pattern = MariaDbInstance.unquoted(grant.database());
+            String pattern = MariaDbClientRunner.unquoted(grant.database());
             if (grant.table().equals(ANY)
                     && !grant.database().equals(ANY)
                     && like(database, pattern)) {
@@ -70,13 +70,16 @@ final class MariaDbGrants {
 
     boolean onTable(String privilege, String database, String table) {
         return onDatabase(privilege, database)
-                || on(grants, MariaDbInstance.quoted(database), MariaDbInstance.quoted(table))
+                || on(
+                                grants,
+                                MariaDbClientRunner.quoted(database),
+                                MariaDbClientRunner.quoted(table))
                         .anyMatch(grant -> grant.has(privilege));
     }
 
     /** The database as a new grant must spell it, so that it adds to the existing grant and is not shadowed by it. */
     String spelling(String database) {
-        String quoted = MariaDbInstance.quoted(database);
+        String quoted = MariaDbClientRunner.quoted(database);
         return grants.stream()
                 .filter(grant -> grant.table().equals(ANY))
                 .map(Grant::database)

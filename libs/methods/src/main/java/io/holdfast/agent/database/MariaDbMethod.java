@@ -35,14 +35,14 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), DatabaseConnection.CHOOSING);
+        return new Parameters(List.of(), DatabaseConnectionConfig.CHOOSING);
     }
 
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoring(
-                        List.of(SharedServerGuard.SHARED, UndoableRestore.SKIP_FAILED),
-                        DatabaseConnection.CHOOSING)
+                        List.of(SharedServerGuard.SHARED, RestoreUndoLog.SKIP_FAILED),
+                        DatabaseConnectionConfig.CHOOSING)
                 .and(List.of(), List.of(PitrLogs.UNTIL));
     }
 
@@ -50,7 +50,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     public Dumper dump(Identifier input) {
         String database = database(input);
         return dump -> {
-            MariaDbInstance server = server(input);
+            MariaDbClientRunner server = server(input);
             MariaDbVisibilityCheck user =
                     MariaDbVisibilityCheck.of(server, database, dump.monitor());
             try {
@@ -84,25 +84,25 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     @Override
     public Loader load(Identifier output) {
         String database = database(output);
-        if (MariaDbInstance.OF_THE_SERVER.contains(Letters.lower(database))) {
+        if (MariaDbClientRunner.OF_THE_SERVER.contains(Letters.lower(database))) {
             throw RpcErrors.refused(
                     "Refused output " + output + ": that database is a system database",
                     "Restore it under another name, and copy what you need");
         }
         Optional<Instant> until = PitrLogs.until(output);
         return stored -> {
-            stored.requireTrusted(UndoableRestore.RUNS_AS_CODE);
-            MariaDbInstance server = server(output);
+            stored.requireTrusted(RestoreUndoLog.RUNS_AS_CODE);
+            MariaDbClientRunner server = server(output);
             SharedServerGuard.requireNone(stored, output, server::databases);
-            try (UndoableRestore restore = new UndoableRestore(stored)) {
+            try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
                 return new MariaDbRestore(server, output, stored, restore).run(until);
             }
         };
     }
 
-    private MariaDbInstance server(Identifier identifier) throws IOException {
-        return new MariaDbInstance(
-                DatabaseConnection.of(home, name, identifier), name.equals("mysql"), "", "");
+    private MariaDbClientRunner server(Identifier identifier) throws IOException {
+        return new MariaDbClientRunner(
+                DatabaseConnectionConfig.of(home, name, identifier), name.equals("mysql"), "", "");
     }
 
     private String database(Identifier identifier) {
@@ -115,14 +115,14 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return identifier.location();
     }
 
-    private static void dump(MariaDbInstance server, String database, DumpWriter dump)
+    private static void dump(MariaDbClientRunner server, String database, DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
         dump.note("collation", server.collation(monitor, database));
         Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, monitor);
         if (logs.isPresent()) {
-            BinlogCoverage.note(server, dump);
+            BinlogCoverageCheck.note(server, dump);
         }
         List<String> unsafe = server.names(monitor, database, WITHOUT_TRANSACTIONS);
         if (!unsafe.isEmpty()) {
@@ -159,7 +159,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private static InputStream statements(
-            MariaDbInstance server,
+            MariaDbClientRunner server,
             String database,
             boolean locks,
             boolean hasLogs,

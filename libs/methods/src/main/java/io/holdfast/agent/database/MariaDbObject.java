@@ -39,7 +39,8 @@ record MariaDbObject(Kind kind, String name) {
                 .formatted(
                         kind.isPackage() ? "ORACLE" : "",
                         LineFilterStream.raw(
-                                template.formatted(kind.keyword(), MariaDbInstance.quoted(name))));
+                                template.formatted(
+                                        kind.keyword(), MariaDbClientRunner.quoted(name))));
     }
 
     String drop() {

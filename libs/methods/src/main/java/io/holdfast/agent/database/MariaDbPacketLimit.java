@@ -62,11 +62,11 @@ final class MariaDbPacketLimit {
      * @param playsLogs whether binary logs follow, whose longest statement is unknown
      */
     static void prepare(
-            MariaDbInstance server,
+            MariaDbClientRunner server,
             StoredDump dump,
             long size,
             boolean playsLogs,
-            UndoableRestore restore)
+            RestoreUndoLog restore)
             throws IOException {
         Optional<Long> longest =
                 dump.note(NOTE).filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf);

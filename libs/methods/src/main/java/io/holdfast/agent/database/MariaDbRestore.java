@@ -1,6 +1,6 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDbInstance.quoted;
+import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
 
 import io.holdfast.agent.database.MariaDbEventDisabler.Change;
 import io.holdfast.agent.database.MariaDbObject.Kind;
@@ -20,22 +20,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** One restore of a MariaDB or MySQL database. It is built in a staging database, which then {@linkplain MariaDbSwap replaces} the target. */
+/** One restore of a MariaDB or MySQL database. It is built in a staging database, which then {@linkplain MariaDbStagingSwap replaces} the target. */
 final class MariaDbRestore {
     /** Packet too large, and the lost connections that it often shows as. */
     private static final Set<Integer> PACKET_ERRORS = Set.of(1153, 2006, 2013);
 
-    private final MariaDbInstance server;
+    private final MariaDbClientRunner server;
     private final Identifier output;
     private final StoredDump dump;
-    private final UndoableRestore restore;
+    private final RestoreUndoLog restore;
     private final JobMonitor monitor;
     private final String target;
     private final String staging;
-    private final MariaDbFailures failures;
+    private final MariaDbFailedObjects failures;
 
     MariaDbRestore(
-            MariaDbInstance server, Identifier output, StoredDump dump, UndoableRestore restore) {
+            MariaDbClientRunner server,
+            Identifier output,
+            StoredDump dump,
+            RestoreUndoLog restore) {
         this.server = server;
         this.output = output;
         this.dump = dump;
@@ -43,19 +46,19 @@ final class MariaDbRestore {
         this.monitor = dump.monitor();
         this.target = output.location();
         this.staging = restore.name("new");
-        this.failures = new MariaDbFailures(target, output.has(UndoableRestore.SKIP_FAILED));
+        this.failures = new MariaDbFailedObjects(target, output.has(RestoreUndoLog.SKIP_FAILED));
     }
 
     /** Returns the outcome's message. */
     String run(Optional<Instant> until) throws IOException {
         String what = "Database " + target;
         boolean exists = server.databases(monitor).contains(target);
-        UndoableRestore.requireFree(dump, exists, what);
+        RestoreUndoLog.requireFree(dump, exists, what);
         if (exists) {
-            MariaDbSwap.requireReplaceable(server, target, monitor);
+            MariaDbStagingSwap.requireReplaceable(server, target, monitor);
         }
         StoredDump base = PitrLogs.base(dump, until);
-        String collation = UndoableRestore.word(base, "collation");
+        String collation = RestoreUndoLog.word(base, "collation");
         String original =
                 base.note("name")
                         .filter(DatabaseNames::isMariaDb)
@@ -67,20 +70,20 @@ final class MariaDbRestore {
         NameListFormat.warn(
                 monitor, "This backup may lack what its user could not see: %s", hidden);
         String told =
-                UndoableRestore.told(dump, exists, what)
+                RestoreUndoLog.told(dump, exists, what)
                         + until.map(moment -> " as it was before " + moment).orElse("");
         if (dump.dryRun()) {
             return told;
         }
         create(staging, collation);
         SharedServerGuard.requireNone(dump, output, server::databases, staging);
-        List<MariaDbDefinition> views = load(base, original);
+        List<MariaDbCodeDefinition> views = load(base, original);
         if (until.isPresent()) {
             views = play(base, original, until.get(), views);
         }
         boolean renamed = !target.equals(original);
-        List<MariaDbDefinition> code = code(views, renamed ? Change.DISABLE : Change.WAKE);
-        MariaDbCaveats caveats = new MariaDbCaveats(server, staging, monitor);
+        List<MariaDbCodeDefinition> code = code(views, renamed ? Change.DISABLE : Change.WAKE);
+        MariaDbRestoreWarnings caveats = new MariaDbRestoreWarnings(server, staging, monitor);
         String more =
                 (renamed ? caveats.disabledEvents() + caveats.codeThatNames(original) : "")
                         + caveats.missingDefiners();
@@ -89,11 +92,12 @@ final class MariaDbRestore {
         } else if (!hidden.isEmpty()) {
             code.addAll(liveObjectsToKeep(hidden, code));
         }
-        new MariaDbSwap(server, restore, target, staging, monitor).replace(code, failures);
+        new MariaDbStagingSwap(server, restore, target, staging, monitor).replace(code, failures);
         return told
                 + leftOut()
                 + more
-                + new MariaDbCaveats(server, target, restore.lasting()).viewsThatNeedGrants();
+                + new MariaDbRestoreWarnings(server, target, restore.lasting())
+                        .viewsThatNeedGrants();
     }
 
     private void create(String database, String collation) throws IOException {
@@ -106,7 +110,8 @@ final class MariaDbRestore {
                 lasting -> {
                     try {
                         // DROP DATABASE would leave the grants that creating a routine has made.
-                        MariaDbStoredCode code = new MariaDbStoredCode(server, database, lasting);
+                        MariaDbStoredCodeDao code =
+                                new MariaDbStoredCodeDao(server, database, lasting);
                         code.drop(code.list());
                     } finally {
                         server.sql(lasting, "", "DROP DATABASE " + quoted(database));
@@ -115,8 +120,8 @@ final class MariaDbRestore {
     }
 
     /** Loads the dump into the staging database, and returns its views. */
-    private List<MariaDbDefinition> load(StoredDump base, String original) throws IOException {
-        MariaDbDumpLineMapper outline = new MariaDbDumpLineMapper();
+    private List<MariaDbCodeDefinition> load(StoredDump base, String original) throws IOException {
+        MariaDbDumpLoadFilter outline = new MariaDbDumpLoadFilter();
         InputStream script =
                 MariaDbDumpRewriter.of(
                         MariaDbEventDisabler.inDump(base.open(MariaDbMethod.DUMP), Change.PARK),
@@ -128,7 +133,7 @@ final class MariaDbRestore {
                         failure -> failed(outline.at(failure.line()), failure),
                         _ -> {});
 
-        MariaDbStoredCode code = new MariaDbStoredCode(server, staging, monitor);
+        MariaDbStoredCodeDao code = new MariaDbStoredCodeDao(server, staging, monitor);
         Set<String> tables = new HashSet<>(server.tables(monitor, staging));
         List<MariaDbObject> incomplete =
                 failures.objects().stream().filter(object -> object.kind() == Kind.TABLE).toList();
@@ -140,7 +145,7 @@ final class MariaDbRestore {
         }
         incomplete.forEach(table -> tables.add(table.name()));
         outline.views().forEach(view -> tables.add(view.object().name()));
-        List<MariaDbDefinition> views =
+        List<MariaDbCodeDefinition> views =
                 outline.views().stream()
                         .map(view ->
                                 view.edited(sql ->
@@ -166,44 +171,46 @@ final class MariaDbRestore {
     }
 
     /** Plays the binary logs, and returns the views as they are afterwards. */
-    private List<MariaDbDefinition> play(
-            StoredDump base, String original, Instant until, List<MariaDbDefinition> dumped)
+    private List<MariaDbCodeDefinition> play(
+            StoredDump base, String original, Instant until, List<MariaDbCodeDefinition> dumped)
             throws IOException {
-        try (UndoableRestore playing = new UndoableRestore(dump)) {
-            MariaDbInstance guest = server.as(playing.name("guest"));
+        try (RestoreUndoLog playing = new RestoreUndoLog(dump)) {
+            MariaDbClientRunner guest = server.as(playing.name("guest"));
             playing.atEnd(
                     "User " + guest.account(),
                     lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));
             server.admit(guest, staging, playing.lasting());
             // A logged view on another view is created only if that one's definer can read here.
             for (String reader : server.readers(monitor, original)) {
-                String privilege = "SELECT, EXECUTE ON " + MariaDbInstance.inGrant(staging) + ".*";
+                String privilege =
+                        "SELECT, EXECUTE ON " + MariaDbClientRunner.inGrant(staging) + ".*";
                 server.sql(playing.lasting(), "", "GRANT " + privilege + " TO " + reader);
                 playing.atEnd(
                         "A grant to " + reader,
                         lasting ->
                                 server.sql(lasting, "", "REVOKE " + privilege + " FROM " + reader));
             }
-            List<MariaDbDefinition> before = stagedViews();
+            List<MariaDbCodeDefinition> before = stagedViews();
             MariaDbBinlogs.play(server, guest, base, original, staging, until);
-            new MariaDbCaveats(server, staging, monitor).warnOfEventsAlteredInLogs();
+            new MariaDbRestoreWarnings(server, staging, monitor).warnOfEventsAlteredInLogs();
             return viewsAfterLogs(dumped, before);
         }
     }
 
-    private List<MariaDbDefinition> stagedViews() throws IOException {
-        MariaDbStoredCode staged = new MariaDbStoredCode(server, staging, monitor);
+    private List<MariaDbCodeDefinition> stagedViews() throws IOException {
+        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, staging, monitor);
         return staged.read(staged.list().stream().filter(one -> one.kind() == Kind.VIEW).toList())
                 .definitions();
     }
 
     /** MariaDB prints a view that it cannot open inexactly ({@code ORDER BY 1} is lost), so an unchanged view keeps the dump's text. */
-    private List<MariaDbDefinition> viewsAfterLogs(
-            List<MariaDbDefinition> dumped, List<MariaDbDefinition> before) throws IOException {
-        List<String> invalid = new MariaDbCaveats(server, staging, monitor).invalidViews();
-        List<MariaDbDefinition> views = new ArrayList<>();
-        for (MariaDbDefinition view : stagedViews()) {
-            Optional<MariaDbDefinition> unchanged =
+    private List<MariaDbCodeDefinition> viewsAfterLogs(
+            List<MariaDbCodeDefinition> dumped, List<MariaDbCodeDefinition> before)
+            throws IOException {
+        List<String> invalid = new MariaDbRestoreWarnings(server, staging, monitor).invalidViews();
+        List<MariaDbCodeDefinition> views = new ArrayList<>();
+        for (MariaDbCodeDefinition view : stagedViews()) {
+            Optional<MariaDbCodeDefinition> unchanged =
                     dumped.stream()
                             .filter(one ->
                                     one.object().equals(view.object()) && before.contains(view))
@@ -220,17 +227,17 @@ final class MariaDbRestore {
     }
 
     /** The staging database's code as the target needs it. {@code known} definitions are not read back from the server. */
-    private List<MariaDbDefinition> code(List<MariaDbDefinition> known, Change events)
+    private List<MariaDbCodeDefinition> code(List<MariaDbCodeDefinition> known, Change events)
             throws IOException {
-        MariaDbStoredCode staged = new MariaDbStoredCode(server, staging, monitor);
+        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, staging, monitor);
         List<MariaDbObject> unknown = new ArrayList<>(staged.list());
-        List<MariaDbDefinition> code = new ArrayList<>();
-        for (MariaDbDefinition one : known) {
+        List<MariaDbCodeDefinition> code = new ArrayList<>();
+        for (MariaDbCodeDefinition one : known) {
             if (unknown.remove(one.object())) {
                 code.add(one);
             }
         }
-        MariaDbStoredCode.Read read = staged.read(unknown);
+        MariaDbStoredCodeDao.Read read = staged.read(unknown);
         failures.add(read.failures());
         code.addAll(read.definitions());
         code.replaceAll(one ->
@@ -243,8 +250,8 @@ final class MariaDbRestore {
     }
 
     /** A restore does not remove what the backup lacks only because its user could not see it. */
-    private List<MariaDbDefinition> liveObjectsToKeep(
-            List<String> hidden, List<MariaDbDefinition> restored) throws IOException {
+    private List<MariaDbCodeDefinition> liveObjectsToKeep(
+            List<String> hidden, List<MariaDbCodeDefinition> restored) throws IOException {
         List<String> tables = new ArrayList<>(server.tables(monitor, target));
         tables.removeAll(server.tables(monitor, staging));
         if (hidden.contains(MariaDbVisibilityCheck.TABLES) && !tables.isEmpty()) {
@@ -252,7 +259,7 @@ final class MariaDbRestore {
                     "Database %s is unchanged: the backup's user could not see all tables, and replacing it would remove %s. Restore under another name, or drop these first"
                             .formatted(target, NameListFormat.some(tables)));
         }
-        MariaDbStoredCode live = new MariaDbStoredCode(server, target, monitor);
+        MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, monitor);
         List<MariaDbObject> kept = new ArrayList<>(live.list());
         restored.forEach(one -> kept.remove(one.object()));
         kept.removeIf(object ->
@@ -263,7 +270,7 @@ final class MariaDbRestore {
                             hidden.contains(MariaDbVisibilityCheck.ROUTINES);
                     case EVENT -> false;
                 });
-        MariaDbStoredCode.Read read = live.read(kept);
+        MariaDbStoredCodeDao.Read read = live.read(kept);
         failures.add(read.failures());
         NameListFormat.warn(
                 monitor,

@@ -73,7 +73,7 @@ final class MariaDbRowDumper extends BlockInputStream {
      * @param locks whether writers must wait, because a table has no transactions
      */
     static InputStream open(
-            MariaDbInstance server,
+            MariaDbClientRunner server,
             String database,
             List<MariaDbTable> tables,
             boolean locks,
@@ -124,7 +124,7 @@ final class MariaDbRowDumper extends BlockInputStream {
     }
 
     private static String definitions(
-            MariaDbInstance server, String database, JobMonitor monitor, String... which)
+            MariaDbClientRunner server, String database, JobMonitor monitor, String... which)
             throws IOException {
         ExternalProgram dumper = server.dumper().and("--no-data", "--skip-lock-tables").and(which);
         return chars(dumper.and("--", database).bytes(monitor, ""));
@@ -137,7 +137,7 @@ final class MariaDbRowDumper extends BlockInputStream {
         script.append(
                 locks && !tables.isEmpty()
                         ? tables.stream()
-                                .map(one -> MariaDbInstance.quoted(one.name()) + " READ")
+                                .map(one -> MariaDbClientRunner.quoted(one.name()) + " READ")
                                 .collect(Collectors.joining(", ", "LOCK TABLES ", ";\n"))
                         : "START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s;\n");
         script.append("SHOW STATUS LIKE 'Binlog_snapshot_%'; SELECT '" + BEGUN + "', 0;\n");

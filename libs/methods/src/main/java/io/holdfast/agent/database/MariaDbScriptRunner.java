@@ -23,7 +23,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Runs a script in one client session and tells which statements failed. Scripts and rows are {@linkplain LineFilterStream#raw raw}. */
-record MariaDbScriptRunner(MariaDbInstance server, String database, JobMonitor monitor) {
+record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonitor monitor) {
     /** An open transaction on the old tables holds up a restore for a minute at most. */
     static final String SESSION = "SET lock_wait_timeout = 60, foreign_key_checks = 0;\n";
 

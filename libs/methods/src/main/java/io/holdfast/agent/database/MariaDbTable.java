@@ -1,6 +1,6 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDbInstance.quoted;
+import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -87,13 +87,13 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
     }
 
     /** Whether a table of a database may be {@linkplain #isInexact inexact}. One short question. */
-    static boolean mayBeInexact(MariaDbInstance server, String database, JobMonitor monitor)
+    static boolean mayBeInexact(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
         return !server.sql(monitor, database, ANY_INEXACT).isEmpty();
     }
 
     /** All of a database. */
-    static List<MariaDbTable> of(MariaDbInstance server, String database, JobMonitor monitor)
+    static List<MariaDbTable> of(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
         boolean takesHistory =
                 !server.sql(monitor, "", "SHOW VARIABLES LIKE 'system_versioning_insert_history'")

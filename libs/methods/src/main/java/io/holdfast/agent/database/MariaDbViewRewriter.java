@@ -20,14 +20,15 @@ final class MariaDbViewRewriter {
      * @param tables the database's tables and views, which tell {@code from shop.t} from {@code extract(year from shop.day)}
      */
     static String moved(String create, String from, String to, Set<String> tables) {
-        String old = LineFilterStream.raw(MariaDbInstance.quoted(from));
+        String old = LineFilterStream.raw(MariaDbClientRunner.quoted(from));
         return TOKEN.matcher(create)
                 .replaceAll(token ->
                         Matcher.quoteReplacement(
                                 old.equals(token.group("first"))
                                                 && startsWithDatabase(token, tables)
                                         ? create.substring(token.start(), token.start("first"))
-                                                + LineFilterStream.raw(MariaDbInstance.quoted(to))
+                                                + LineFilterStream.raw(
+                                                        MariaDbClientRunner.quoted(to))
                                                 + create.substring(token.end("first"), token.end())
                                         : token.group()));
     }
@@ -38,6 +39,6 @@ final class MariaDbViewRewriter {
                 || (name.group("from") != null
                         && second != null
                         && tables.contains(
-                                MariaDbInstance.unquoted(LineFilterStream.text(second))));
+                                MariaDbClientRunner.unquoted(LineFilterStream.text(second))));
     }
 }

@@ -23,8 +23,8 @@ record MariaDbVisibilityCheck(
 
     private static final String NOTE = "may-lack";
 
-    static MariaDbVisibilityCheck of(MariaDbInstance server, String database, JobMonitor monitor)
-            throws IOException {
+    static MariaDbVisibilityCheck of(
+            MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
         List<String> session =
                 server.rows(monitor, "", "SELECT HEX(CURRENT_USER()), HEX(VERSION())").getFirst();
         String user = session.getFirst();
@@ -37,14 +37,14 @@ record MariaDbVisibilityCheck(
                                         monitor,
                                         "SET sql_mode = '', sql_quote_show_create = 1; SHOW GRANTS;\n");
         return new MariaDbVisibilityCheck(
-                MariaDbInstance.quotedAccount(user),
+                MariaDbClientRunner.quotedAccount(user),
                 session.getLast().contains("MariaDB"),
                 database,
                 new MariaDbGrants(shown));
     }
 
     /** Warns of the kinds of objects that the dump may lack, and notes them for its restore. */
-    void check(MariaDbInstance server, DumpWriter dump) throws IOException {
+    void check(MariaDbClientRunner server, DumpWriter dump) throws IOException {
         List<String> hidden = new ArrayList<>();
         if (!grants.onDatabase("SELECT", database)) {
             hidden.add(TABLES);

@@ -36,9 +36,10 @@ final class PgBaseBackup {
 
     private PgBaseBackup() {}
 
-    static void add(DatabaseConnection server, DumpWriter dump) throws IOException {
+    static void add(DatabaseConnectionConfig server, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        PgInstance postgres = PgInstance.connect(server, monitor, PgInstance.MAINTENANCE);
+        PgClientRunner postgres =
+                PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE);
         Optional<Path> archive = walArchive(postgres, monitor);
         String position =
                 archive.isEmpty()
@@ -54,8 +55,8 @@ final class PgBaseBackup {
             throw new JobFailed(
                     "A tablespace was created or dropped during the backup. Run it again");
         }
-        dump.note(PgArchive.SERVER_VERSION, postgres.version().toString());
-        PgConfig.add(postgres, dump);
+        dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
+        PgExternalConfigFiles.add(postgres, dump);
         if (archive.isPresent()) {
             PitrLogs.add(
                     dump,
@@ -76,7 +77,7 @@ final class PgBaseBackup {
     }
 
     /** The folder of archived WAL; where this backup cannot keep any, the job's log says why. */
-    private static Optional<Path> walArchive(PgInstance postgres, JobMonitor monitor)
+    private static Optional<Path> walArchive(PgClientRunner postgres, JobMonitor monitor)
             throws IOException {
         Path settings = postgres.server().file();
         Optional<Path> archive = postgres.server().get("logs").map(Path::of);
@@ -96,7 +97,7 @@ final class PgBaseBackup {
         return Optional.empty();
     }
 
-    private static List<String> tablespaceStreams(PgInstance postgres, JobMonitor monitor)
+    private static List<String> tablespaceStreams(PgClientRunner postgres, JobMonitor monitor)
             throws IOException {
         return postgres.sql(
                         monitor,
@@ -105,7 +106,7 @@ final class PgBaseBackup {
                 .toList();
     }
 
-    private static void copy(PgInstance postgres, List<String> tablespaces, DumpWriter dump)
+    private static void copy(PgClientRunner postgres, List<String> tablespaces, DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         ExternalProgram tool = postgres.programs("pg_basebackup").getFirst();
@@ -136,7 +137,10 @@ final class PgBaseBackup {
 
     /** {@code pg_basebackup} writes several archives only as files. */
     private static void copyThroughDisk(
-            PgInstance postgres, ExternalProgram backup, List<String> tablespaces, DumpWriter dump)
+            PgClientRunner postgres,
+            ExternalProgram backup,
+            List<String> tablespaces,
+            DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         try (ScratchFolder folder =
@@ -157,7 +161,8 @@ final class PgBaseBackup {
         }
     }
 
-    private static void addWal(PgInstance postgres, Path archive, String position, DumpWriter logs)
+    private static void addWal(
+            PgClientRunner postgres, Path archive, String position, DumpWriter logs)
             throws IOException {
         JobMonitor monitor = logs.monitor();
         String[] now =

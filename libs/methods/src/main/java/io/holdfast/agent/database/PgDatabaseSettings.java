@@ -94,7 +94,7 @@ final class PgDatabaseSettings {
         if (stored.names().contains(DEFINITION)) {
             definition = Json.parse(new String(stored.bytes(DEFINITION, MOST_BYTES), UTF_8)).view();
         } else {
-            var _ = UndoableRestore.word(stored, "encoding");
+            var _ = RestoreUndoLog.word(stored, "encoding");
             Json.Builder notes = Json.object();
             NOTES.forEach(key -> notes.put(key, stored.note(key)));
             definition = notes.build().view();
@@ -105,13 +105,13 @@ final class PgDatabaseSettings {
     static String query(String template, String database) {
         return template.replace("$kept", KEPT_SETTING)
                 .replace("$value", SETTING_VALUE)
-                .replace("$name", PgInstance.text(database));
+                .replace("$name", PgClientRunner.text(database));
     }
 
-    static void add(PgInstance postgres, String database, DumpWriter dump) throws IOException {
+    static void add(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         JsonView definition =
-                new PgInstance(postgres.server(), postgres.version(), database)
+                new PgClientRunner(postgres.server(), postgres.version(), database)
                         .json(monitor, DEFINITION_QUERY);
         dump.add(DEFINITION, definition.value().print().getBytes(UTF_8));
         NOTES.forEach(
@@ -120,7 +120,7 @@ final class PgDatabaseSettings {
                 postgres.sql(monitor, query(ROLES_LEFT_OUT, database)).lines().toList()) {
             monitor.warn(
                     "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
-                            .formatted(role, role, PgInstance.quoted(database)));
+                            .formatted(role, role, PgClientRunner.quoted(database)));
         }
         // Streamed: the database's owner chooses how long its settings are.
         try (InputStream script = postgres.answer(monitor, query(PROPERTY_STATEMENTS, database))) {
@@ -138,16 +138,16 @@ final class PgDatabaseSettings {
     }
 
     /** The options of {@code CREATE DATABASE} on this server. Warns of tablespaces that it lacks. */
-    String createOptions(PgInstance postgres, String target) throws IOException {
+    String createOptions(PgClientRunner postgres, String target) throws IOException {
         return "ENCODING %s LC_COLLATE %s LC_CTYPE %s"
                         .formatted(
-                                PgInstance.literal(definition.string("encoding")),
-                                PgInstance.literal(definition.string("collate")),
-                                PgInstance.literal(definition.string("ctype")))
+                                PgClientRunner.literal(definition.string("encoding")),
+                                PgClientRunner.literal(definition.string("collate")),
+                                PgClientRunner.literal(definition.string("ctype")))
                 + provider(postgres.version())
-                + get("owner").map(owner -> " OWNER " + PgInstance.quoted(owner)).orElse("")
+                + get("owner").map(owner -> " OWNER " + PgClientRunner.quoted(owner)).orElse("")
                 + tablespace(postgres, target)
-                        .map(name -> " TABLESPACE " + PgInstance.quoted(name))
+                        .map(name -> " TABLESPACE " + PgClientRunner.quoted(name))
                         .orElse("");
     }
 
@@ -165,20 +165,20 @@ final class PgDatabaseSettings {
         return get("builtin")
                         .map(locale ->
                                 " LOCALE_PROVIDER builtin BUILTIN_LOCALE "
-                                        + PgInstance.literal(locale))
+                                        + PgClientRunner.literal(locale))
                         .or(() ->
                                 get("icu")
                                         .map(locale ->
                                                 " LOCALE_PROVIDER icu ICU_LOCALE "
-                                                        + PgInstance.literal(locale)))
+                                                        + PgClientRunner.literal(locale)))
                         .orElse(server.atLeast(15) ? " LOCALE_PROVIDER libc" : "")
                 + get("icuRules")
-                        .map(rules -> " ICU_RULES " + PgInstance.literal(rules))
+                        .map(rules -> " ICU_RULES " + PgClientRunner.literal(rules))
                         .orElse("");
     }
 
     /** The backup's tablespace; where that is unknown or missing, that of the database which is replaced. */
-    private Optional<String> tablespace(PgInstance postgres, String target) throws IOException {
+    private Optional<String> tablespace(PgClientRunner postgres, String target) throws IOException {
         JobMonitor monitor = stored.monitor();
         List<String> existing =
                 postgres.sql(monitor, "SELECT spcname FROM pg_tablespace").lines().toList();
@@ -192,7 +192,7 @@ final class PgDatabaseSettings {
                 postgres.sql(
                         monitor,
                         "SELECT spcname FROM pg_tablespace t, pg_database WHERE t.oid = dattablespace AND datname = "
-                                + PgInstance.text(target));
+                                + PgClientRunner.text(target));
         // Naming the default one takes a right that few users have.
         return get("tablespace")
                 .filter(existing::contains)
@@ -207,7 +207,7 @@ final class PgDatabaseSettings {
     }
 
     /** Gives a loaded database its owner, rights and settings. */
-    void apply(PgInstance postgres, String database, boolean skipFailed) throws IOException {
+    void apply(PgClientRunner postgres, String database, boolean skipFailed) throws IOException {
         try {
             postgres.attempt(
                             stored.monitor(),
@@ -220,7 +220,7 @@ final class PgDatabaseSettings {
         } catch (JobFailed e) {
             throw skipFailed
                     ? e
-                    : PgArchive.notCreated(
+                    : PgDumpArchive.notCreated(
                             "A privilege or setting of the database",
                             String.valueOf(e.getMessage()));
         }

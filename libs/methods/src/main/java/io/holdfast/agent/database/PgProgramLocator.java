@@ -26,7 +26,7 @@ final class PgProgramLocator {
 
     /** Best first: the configured one, those of the version and of each later one, and the one on the path. */
     static List<ExternalProgram> candidates(
-            DatabaseConnection server, String name, PgVersion version, String usualUser)
+            DatabaseConnectionConfig server, String name, PgVersion version, String usualUser)
             throws IOException {
         List<ExternalProgram> found = new ArrayList<>();
         List<Path> folders =
@@ -44,9 +44,9 @@ final class PgProgramLocator {
     }
 
     /** The best candidate, run as the server's own user. */
-    static ExternalProgram best(DatabaseConnection server, String name, PgVersion version)
+    static ExternalProgram best(DatabaseConnectionConfig server, String name, PgVersion version)
             throws IOException {
-        return candidates(server, name, version, PgInstance.KIND).getFirst();
+        return candidates(server, name, version, PgClientRunner.KIND).getFirst();
     }
 
     /** The program folders below a root that have this version or a later one, oldest first. */

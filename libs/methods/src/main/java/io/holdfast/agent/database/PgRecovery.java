@@ -29,12 +29,13 @@ final class PgRecovery {
                     "logging_collector=off",
                     "max_prepared_transactions=1000");
 
-    private final DatabaseConnection server;
+    private final DatabaseConnectionConfig server;
     private final Path folder;
     private final PgVersion version;
     private final JobMonitor monitor;
 
-    PgRecovery(DatabaseConnection server, Path folder, PgVersion version, JobMonitor monitor) {
+    PgRecovery(
+            DatabaseConnectionConfig server, Path folder, PgVersion version, JobMonitor monitor) {
         this.server = server;
         this.folder = folder;
         this.version = version;
@@ -43,7 +44,8 @@ final class PgRecovery {
 
     /** The server program. Only the major version that wrote a data folder can open it. */
     static ExternalProgram serverProgram(
-            DatabaseConnection server, PgVersion version, JobMonitor monitor) throws IOException {
+            DatabaseConnectionConfig server, PgVersion version, JobMonitor monitor)
+            throws IOException {
         ExternalProgram postgres = PgProgramLocator.best(server, "postgres", version);
         String found;
         try {
@@ -61,11 +63,11 @@ final class PgRecovery {
     }
 
     /** Recovers up to a moment, or else to the end of the base backup. */
-    void run(Optional<Instant> until, UndoableRestore restore) throws IOException {
-        String sockets = PgBaseMethod.run(server, monitor, "mktemp", "--directory");
+    void run(Optional<Instant> until, RestoreUndoLog restore) throws IOException {
+        String sockets = PgBaseBackupMethod.run(server, monitor, "mktemp", "--directory");
         restore.atEnd(
                 "Folder " + sockets,
-                lasting -> PgBaseMethod.run(server, lasting, "rm", "--recursive", sockets));
+                lasting -> PgBaseBackupMethod.run(server, lasting, "rm", "--recursive", sockets));
         List<String> settings = new ArrayList<>(PRIVATE);
         settings.addAll(
                 List.of(
@@ -94,8 +96,8 @@ final class PgRecovery {
         } else {
             target.forEach(setting -> content.append(setting.replace("=", "='")).append("'\n"));
         }
-        PgBaseMethod.writer(server, signal).text(monitor, content.toString());
-        PgBaseMethod.run(
+        PgBaseBackupMethod.writer(server, signal).text(monitor, content.toString());
+        PgBaseBackupMethod.run(
                 server, monitor, "rm", "--force", folder.resolve("standby.signal").toString());
         try (RunningProgram postgres =
                 serverProgram(server, version, monitor)

@@ -63,14 +63,14 @@ final class PgRoles {
             SELECT json_object_agg(rolname, ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)) FROM pg_roles r\
             """;
 
-    private final PgInstance postgres;
+    private final PgClientRunner postgres;
     private final JobMonitor monitor;
     private final List<String> missing = new ArrayList<>();
     private final List<String> statements = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
     /** Compares a backup's roles with the server's. Changes nothing. */
-    PgRoles(PgInstance postgres, StoredDump stored) throws IOException {
+    PgRoles(PgClientRunner postgres, StoredDump stored) throws IOException {
         this.postgres = postgres;
         this.monitor = stored.monitor();
         JsonView existing = postgres.json(monitor, EXISTING);
@@ -85,7 +85,7 @@ final class PgRoles {
             if (detailed) {
                 plan(role, existing);
             } else if (!existing.has(role.string())) {
-                missing.add(PgInstance.quoted(role.string()));
+                missing.add(PgClientRunner.quoted(role.string()));
                 warnings.add(
                         "Role "
                                 + shown(role.string())
@@ -94,7 +94,7 @@ final class PgRoles {
         }
     }
 
-    static void add(PgInstance postgres, String database, DumpWriter dump) throws IOException {
+    static void add(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
         JsonView roles = postgres.json(dump.monitor(), PgDatabaseSettings.query(QUERY, database));
         dump.add(DETAILS, roles.value().print().getBytes(UTF_8));
         dump.add(
@@ -114,7 +114,7 @@ final class PgRoles {
     private void plan(JsonView role, JsonView existing) {
         String name = role.string("name");
         if (!existing.has(name)) {
-            missing.add(PgInstance.quoted(name));
+            missing.add(PgClientRunner.quoted(name));
             role.list("statements").forEach(statement -> statements.add(statement.string()));
             warnings.add(
                     "Role "
@@ -131,9 +131,9 @@ final class PgRoles {
             if (!existing.has(name) || !existing.has(group)) {
                 statements.add(
                         "GRANT "
-                                + PgInstance.quoted(group)
+                                + PgClientRunner.quoted(group)
                                 + " TO "
-                                + PgInstance.quoted(name)
+                                + PgClientRunner.quoted(name)
                                 + options(membership));
             } else if (existing.list(name).stream()
                     .noneMatch(held -> held.string().equals(group))) {
@@ -157,7 +157,7 @@ final class PgRoles {
     }
 
     private static String shown(String name) {
-        return name.matches("[a-z_][a-z0-9_]*") ? name : PgInstance.quoted(name);
+        return name.matches("[a-z_][a-z0-9_]*") ? name : PgClientRunner.quoted(name);
     }
 
     boolean areMissing() {
@@ -170,7 +170,7 @@ final class PgRoles {
     }
 
     /** Creates the missing roles. They are dropped again unless the restore succeeds. */
-    void create(UndoableRestore restore) throws IOException {
+    void create(RestoreUndoLog restore) throws IOException {
         if (areMissing()) {
             String all = String.join(", ", missing);
             // Only a superuser, or a member of a role, can make it the owner of an object.

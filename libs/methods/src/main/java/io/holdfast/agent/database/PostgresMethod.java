@@ -23,26 +23,26 @@ import java.util.stream.Stream;
 record PostgresMethod(String version, Path home) implements StreamMethod {
     @Override
     public String name() {
-        return PgInstance.KIND;
+        return PgClientRunner.KIND;
     }
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), DatabaseConnection.CHOOSING);
+        return new Parameters(List.of(), DatabaseConnectionConfig.CHOOSING);
     }
 
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoring(
-                        List.of(SharedServerGuard.SHARED, UndoableRestore.SKIP_FAILED),
-                        DatabaseConnection.CHOOSING)
+                        List.of(SharedServerGuard.SHARED, RestoreUndoLog.SKIP_FAILED),
+                        DatabaseConnectionConfig.CHOOSING)
                 .and(List.of(), List.of(PitrLogs.UNTIL));
     }
 
     @Override
     public Dumper dump(Identifier input) {
         String database = database(input);
-        return dump -> dump(DatabaseConnection.of(home, name(), input), database, dump);
+        return dump -> dump(DatabaseConnectionConfig.of(home, name(), input), database, dump);
     }
 
     @Override
@@ -56,8 +56,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     "Choose a backup with --at. For point-in-time restores, back up the source pgbase://main");
         }
         return stored -> {
-            stored.requireTrusted(UndoableRestore.RUNS_AS_CODE);
-            return load(DatabaseConnection.of(home, name(), output), output, stored);
+            stored.requireTrusted(RestoreUndoLog.RUNS_AS_CODE);
+            return load(DatabaseConnectionConfig.of(home, name(), output), output, stored);
         };
     }
 
@@ -71,58 +71,58 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         return name;
     }
 
-    private static void dump(DatabaseConnection server, String database, DumpWriter dump)
+    private static void dump(DatabaseConnectionConfig server, String database, DumpWriter dump)
             throws IOException {
-        PgInstance postgres =
-                PgInstance.connect(
+        PgClientRunner postgres =
+                PgClientRunner.connect(
                         server,
                         dump.monitor(),
-                        Stream.of(database, PgInstance.KIND).distinct().toList());
-        if (!new PgDatabase(postgres, database).exists(dump.monitor())) {
+                        Stream.of(database, PgClientRunner.KIND).distinct().toList());
+        if (!new PgDatabaseAdmin(postgres, database).exists(dump.monitor())) {
             throw new JobFailed("There is no database " + database + " on this PostgreSQL server");
         }
-        PgArchive.add(postgres, database, dump);
+        PgDumpArchive.add(postgres, database, dump);
         PgDatabaseSettings.add(postgres, database, dump);
         PgRoles.add(postgres, database, dump);
     }
 
     /** Builds the database beside its target, and then gives it the target's name. */
-    static String load(DatabaseConnection server, Identifier output, StoredDump stored)
+    static String load(DatabaseConnectionConfig server, Identifier output, StoredDump stored)
             throws IOException {
         String name = database(output);
         String what = "Database " + name;
         JobMonitor monitor = stored.monitor();
         // A session cannot rename its own database.
-        PgInstance postgres =
-                PgInstance.connect(
+        PgClientRunner postgres =
+                PgClientRunner.connect(
                         server,
                         monitor,
-                        PgInstance.MAINTENANCE.stream()
+                        PgClientRunner.MAINTENANCE.stream()
                                 .filter(other -> !other.equals(name))
                                 .toList());
         SharedServerGuard.requireNone(stored, output, postgres::databases);
-        PgDatabase target = new PgDatabase(postgres, name);
+        PgDatabaseAdmin target = new PgDatabaseAdmin(postgres, name);
         PgDatabaseSettings properties = new PgDatabaseSettings(stored);
         boolean exists = target.exists(monitor);
-        UndoableRestore.requireFree(stored, exists, what);
+        RestoreUndoLog.requireFree(stored, exists, what);
         PgRoles roles = new PgRoles(postgres, stored);
         target.requireRestorable(monitor, roles.areMissing());
-        PgArchive archive = PgArchive.open(postgres, stored);
+        PgDumpArchive archive = PgDumpArchive.open(postgres, stored);
         String options = properties.createOptions(postgres, name);
-        String told = UndoableRestore.told(stored, exists, what);
+        String told = RestoreUndoLog.told(stored, exists, what);
         if (stored.dryRun()) {
             roles.report();
             archive.report();
             return told + (exists ? ", and its sessions ended" : "");
         }
-        try (UndoableRestore restore = new UndoableRestore(stored)) {
-            PgDatabase fresh = new PgDatabase(postgres, restore.name("new"));
-            PgDatabase old = new PgDatabase(postgres, restore.name("old"));
+        try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
+            PgDatabaseAdmin fresh = new PgDatabaseAdmin(postgres, restore.name("new"));
+            PgDatabaseAdmin old = new PgDatabaseAdmin(postgres, restore.name("old"));
             roles.create(restore);
             restore.unlessDone("Database " + fresh.name(), fresh::discard);
             fresh.create(restore.lasting(), options);
             SharedServerGuard.requireNone(stored, output, postgres::databases, fresh.name());
-            boolean skipFailed = output.has(UndoableRestore.SKIP_FAILED);
+            boolean skipFailed = output.has(RestoreUndoLog.SKIP_FAILED);
             List<String> skipped = archive.load(fresh.name(), properties, skipFailed);
             properties.apply(postgres, fresh.name(), skipFailed);
             monitor.checkCancelled();

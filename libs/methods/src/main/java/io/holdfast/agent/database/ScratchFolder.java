@@ -22,17 +22,17 @@ final class ScratchFolder implements AutoCloseable {
             rm -rf --one-file-system "$folder"
             """;
 
-    private final DatabaseConnection server;
+    private final DatabaseConnectionConfig server;
     private final RunningProgram shell;
     private final Path path;
 
     /** @param sh the shell, as the user who is to own the folder */
-    ScratchFolder(DatabaseConnection server, ExternalProgram sh, JobMonitor monitor)
+    ScratchFolder(DatabaseConnectionConfig server, ExternalProgram sh, JobMonitor monitor)
             throws IOException {
         this.server = server;
         this.shell =
                 sh.and("-c", SCRIPT, "sh", server.get(SETTING).orElse("/var/tmp"))
-                        .start(UndoableRestore.lasting(monitor));
+                        .start(RestoreUndoLog.lasting(monitor));
         this.path = Path.of(shell.line());
     }
 

@@ -40,11 +40,11 @@ final class ScratchSandbox implements AutoCloseable {
             """;
 
     private final RunningProgram init;
-    private final DatabaseConnection server;
+    private final DatabaseConnectionConfig server;
     private final Path work;
 
     /** @param configured the real server, of which only the programs are used */
-    ScratchSandbox(DatabaseConnection configured, ScratchFolder folder, JobMonitor monitor)
+    ScratchSandbox(DatabaseConnectionConfig configured, ScratchFolder folder, JobMonitor monitor)
             throws IOException {
         // The installation around the programs, with their libraries; never the whole file system.
         List<String> installation =
@@ -73,7 +73,7 @@ final class ScratchSandbox implements AutoCloseable {
                                 folder.path().toString(),
                                 USER)
                         .and(installation)
-                        .start(UndoableRestore.lasting(monitor));
+                        .start(RestoreUndoLog.lasting(monitor));
         server =
                 configured.confined(
                         List.of(
@@ -96,7 +96,7 @@ final class ScratchSandbox implements AutoCloseable {
     }
 
     /** Settings by which every program runs in here. */
-    DatabaseConnection server() {
+    DatabaseConnectionConfig server() {
         return server;
     }
 

@@ -98,7 +98,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     }
 
     /** A database file, and the user as whom everything touches it. */
-    private record Place(DatabaseConnection server, Path file, String user) {
+    private record Place(DatabaseConnectionConfig server, Path file, String user) {
         ExternalProgram tool(String name, String... arguments) {
             return server.program(name, user).and(arguments);
         }
@@ -125,7 +125,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     private Place place(Path named) throws IOException {
         SqliteFileCheck.requireOwn(named);
         return new Place(
-                DatabaseConnection.named(home, name(), DatabaseConnection.MAIN),
+                DatabaseConnectionConfig.named(home, name(), DatabaseConnectionConfig.MAIN),
                 named,
                 firstOwner(named));
     }
@@ -181,7 +181,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         String file = place.file().toString();
         String what = "Database " + file;
         boolean exists = Files.exists(place.file());
-        UndoableRestore.requireFree(stored, exists, what);
+        RestoreUndoLog.requireFree(stored, exists, what);
         for (String log : List.of(WAL, "-journal")) {
             if (!exists && Files.exists(Path.of(file + log))) {
                 throw new JobFailed(
@@ -193,9 +193,9 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         var _ = stored.size(DATABASE);
         ExternalProgram sqlite = place.safeSqlite(monitor);
         if (stored.dryRun()) {
-            return UndoableRestore.told(stored, exists, what);
+            return RestoreUndoLog.told(stored, exists, what);
         }
-        try (UndoableRestore restore = new UndoableRestore(stored)) {
+        try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
             Path folder = Objects.requireNonNull(place.file().getParent());
             String fresh = folder.resolve(restore.name("new")).toString();
             restore.atEnd(
@@ -232,12 +232,12 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 place.tool("ln", "-T", fresh, file).text(monitor, "");
                 place.tool("sync", folder.toString()).text(restore.lasting(), "");
             }
-            return UndoableRestore.told(stored, exists, what);
+            return RestoreUndoLog.told(stored, exists, what);
         }
     }
 
     private static void replace(
-            Place place, Path folder, UndoableRestore restore, JobMonitor monitor)
+            Place place, Path folder, RestoreUndoLog restore, JobMonitor monitor)
             throws IOException {
         try {
             // SQLite's own copy is one transaction, and programs that have the file open go on.
@@ -257,7 +257,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    private static void replaceFile(Place place, Path folder, UndoableRestore restore)
+    private static void replaceFile(Place place, Path folder, RestoreUndoLog restore)
             throws IOException {
         JobMonitor lasting = restore.lasting();
         String file = place.file().toString();

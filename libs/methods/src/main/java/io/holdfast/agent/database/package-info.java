@@ -7,7 +7,7 @@
  *   <li>another client's dump is loaded into a server only if an operator declares it trusted.
  * </ul>
  *
- * <p>Connection settings come from a file on the client ({@code DatabaseConnection}), never from a job order.
+ * <p>Connection settings come from a file on the client ({@code DatabaseConnectionConfig}), never from a job order.
  */
 @NullMarked
 package io.holdfast.agent.database;

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backs up one folder or file as a data piece. A {@link TreeReader} reads and a {@link PieceWriter} writes; the job joins the two,
+ * Backs up one folder or file as a data piece. A {@link BackupTreeReader} reads and a {@link PieceWriter} writes; the job joins the two,
  * and keeps the {@link FileCache} from one backup to the next.
  *
  * <p>When the storage answers a commit with ids that it lacks (it lost chunks that the cache, or an
@@ -226,7 +226,7 @@ public final class BackupJob {
                                 monitor,
                                 clock,
                                 hook);
-                TreeReader tree = new TreeReader(walk, scanner, known, notes);
+                BackupTreeReader tree = new BackupTreeReader(walk, scanner, known, notes);
                 switch (new PieceWriter(piece, keys, storage, monitor, notes).write(tree)) {
                     case PieceWriter.Committed done -> {
                         commitCache(next, cacheFile, done.header());

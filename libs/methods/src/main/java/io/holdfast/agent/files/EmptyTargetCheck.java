@@ -58,7 +58,7 @@ final class EmptyTargetCheck {
         if (start.top().type() == ManifestEntry.Type.DIRECTORY
                 && start.include().everything()
                 && !path.equals("/")
-                && TargetSymlinkTrace.direct(TargetFolders.utf8(above))
+                && TargetSymlinkTrace.direct(RestoreFolderManager.utf8(above))
                         .equals(TargetSymlinkTrace.direct(spec.target()))
                 && !Posix.isEmpty(target, spec.target())) {
             throw new JobFailed(

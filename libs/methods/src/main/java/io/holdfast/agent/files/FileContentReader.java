@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads file content into a lane of the piece, and detects files that change while being read. One for each worker of a
- * {@link TreeReader}; not thread-safe.
+ * {@link BackupTreeReader}; not thread-safe.
  */
 final class FileContentReader {
     private static final long RACY_NANOS = 2_000_000_000L;
@@ -61,20 +61,20 @@ final class FileContentReader {
     }
 
     /** Reads a file; empty when it vanished or cannot be read, which was told. */
-    Optional<FileContent> read(
+    Optional<FileReadResult> read(
             FolderInProgress folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
             throws IOException {
         return read(folder, name, relative, FileCache.byFingerprint(known, lacking), false);
     }
 
     /** Reads the files of a {@link SmallFileBundler} into one chunk; one that is not tiny any more gets its own. */
-    List<Optional<FileContent>> read(List<FileReadTask> files) throws IOException {
-        List<Optional<FileContent>> read = new ArrayList<>(files.size());
+    List<Optional<FileReadResult>> read(List<FileToRead> files) throws IOException {
+        List<Optional<FileReadResult>> read = new ArrayList<>(files.size());
         Map<ByteBuffer, Reference> had = new HashMap<>();
         int total = 0;
-        for (FileReadTask file : files) {
+        for (FileToRead file : files) {
             had.putAll(FileCache.byFingerprint(file.before(), lacking));
-            Optional<FileContent> content =
+            Optional<FileReadResult> content =
                     read(file.folder(), file.name(), file.path(), had, true);
             read.add(content);
             int size = content.map(FileContentReader::waitingBytes).orElse(0);
@@ -100,12 +100,12 @@ final class FileContentReader {
     }
 
     /** How many bytes of a file are in no chunk yet, because they wait for their bundle. */
-    private static int waitingBytes(FileContent file) {
+    private static int waitingBytes(FileReadResult file) {
         return file.chunks().isEmpty() && file.holes().isEmpty() ? (int) file.size() : 0;
     }
 
     /** @param bundled whether the bytes of a tiny file are left in {@link #small}, and get no chunk */
-    private Optional<FileContent> read(
+    private Optional<FileReadResult> read(
             FolderInProgress folder,
             byte[] name,
             byte[] relative,
@@ -137,7 +137,7 @@ final class FileContentReader {
                         }
                         boolean settled = still && before.ctimeNanos() < nowNanos - RACY_NANOS;
                         return Optional.of(
-                                new FileContent(
+                                new FileReadResult(
                                         after,
                                         flags,
                                         bare,

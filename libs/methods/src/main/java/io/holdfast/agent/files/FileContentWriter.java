@@ -27,18 +27,18 @@ final class FileContentWriter implements AutoCloseable {
     private static final int HOLE_BYTES = 64 << 10;
     private static final byte[] ZEROS = new byte[1 << 20];
 
-    private final RestoreState state;
+    private final SharedRestoreContext state;
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
     private final AttributeWriter attributes;
     private final FileFlagWriter flags;
     private final JobStorage storage;
-    private final TargetFolders folders;
+    private final RestoreFolderManager folders;
     private final FrameDecoder decoder = new FrameDecoder();
     private @Nullable Open open;
 
     FileContentWriter(
-            RestoreState state,
+            SharedRestoreContext state,
             JobStorage storage,
             int target,
             AttributeWriter attributes,
@@ -49,7 +49,7 @@ final class FileContentWriter implements AutoCloseable {
         this.attributes = attributes;
         this.flags = flags;
         this.storage = storage;
-        this.folders = new TargetFolders(target, state::temporaryName);
+        this.folders = new RestoreFolderManager(target, state::temporaryName);
     }
 
     /** A chunk to fetch: the {@code index}th of a batch's {@code file}th file, and of {@code files - 1} files after it. */
@@ -61,16 +61,16 @@ final class FileContentWriter implements AutoCloseable {
 
     /** A file being written. */
     private static final class Open {
-        final FileRestoreTask task;
+        final FileToRestore task;
         final int fd;
-        final TargetFolders.Place place;
+        final RestoreFolderManager.Place place;
         boolean closed;
         long position;
         long dataBytes;
         int holes;
         boolean endsInHole;
 
-        Open(FileRestoreTask task, int fd, TargetFolders.Place place) {
+        Open(FileToRestore task, int fd, RestoreFolderManager.Place place) {
             this.task = task;
             this.fd = fd;
             this.place = place;
@@ -88,10 +88,10 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** Writes these files. A failure that concerns one file alone is logged, and the others go on. */
-    void batch(List<FileRestoreTask> files) throws IOException {
+    void batch(List<FileToRestore> files) throws IOException {
         // Positions of the batch: every chunk of every file, in order.
-        List<FileRestoreTask> withContent = new ArrayList<>();
-        for (FileRestoreTask file : files) {
+        List<FileToRestore> withContent = new ArrayList<>();
+        for (FileToRestore file : files) {
             if (file.entry().content().isEmpty()) {
                 if (begin(file)) {
                     finish();
@@ -155,7 +155,7 @@ final class FileContentWriter implements AutoCloseable {
                     throw e;
                 }
                 Wanted lost = wanted.get(done[0]);
-                FileRestoreTask file = withContent.get(lost.file());
+                FileToRestore file = withContent.get(lost.file());
                 if (lost.index() == 0) {
                     begin(file);
                 }
@@ -167,7 +167,7 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** Whether two files are of one {@link SmallFileBundler}, or small and equal: their chunk is fetched and opened once. */
-    private static boolean sharesChunk(FileRestoreTask file, FileRestoreTask before) {
+    private static boolean sharesChunk(FileToRestore file, FileToRestore before) {
         List<Reference> content = file.entry().content();
         return content.size() == 1
                 && before.entry().content().size() == 1
@@ -175,7 +175,7 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** The list of a file's chunks is damaged from {@code chunk} on. */
-    private void throughDamagedList(FileRestoreTask file, int chunk, IOException e)
+    private void throughDamagedList(FileToRestore file, int chunk, IOException e)
             throws IOException {
         String damage = PieceReader.damage(e);
         if (damage == null) {
@@ -194,7 +194,7 @@ final class FileContentWriter implements AutoCloseable {
      * @return the same, for the next file
      */
     private byte @Nullable [] chunk(
-            FileRestoreTask file, Wanted wanted, byte[] frame, byte @Nullable [] opened)
+            FileToRestore file, Wanted wanted, byte[] frame, byte @Nullable [] opened)
             throws IOException {
         monitor.checkCancelled();
         monitor.checkBytes();
@@ -217,7 +217,7 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     private void append(Open at, int index, byte[] plain) throws IOException {
-        FileRestoreTask file = at.task;
+        FileToRestore file = at.task;
         if (plain.length == 0 && file.entry().content().size() > 1) {
             damaged(file, "one of its chunks is empty");
             return;
@@ -238,11 +238,11 @@ final class FileContentWriter implements AutoCloseable {
         }
     }
 
-    private boolean begin(FileRestoreTask file) throws IOException {
+    private boolean begin(FileToRestore file) throws IOException {
         abandon();
         byte[] path = file.path();
         try {
-            TargetFolders.Place place = folders.place(path, true);
+            RestoreFolderManager.Place place = folders.place(path, true);
             int fd =
                     Posix.openat(
                             place.folder(),
@@ -261,7 +261,7 @@ final class FileContentWriter implements AutoCloseable {
                 return true;
             } catch (IOException e) {
                 Posix.close(fd);
-                TargetFolders.discard(place, false);
+                RestoreFolderManager.discard(place, false);
                 throw e;
             }
         } catch (IOException e) {
@@ -298,7 +298,7 @@ final class FileContentWriter implements AutoCloseable {
         if (at == null) {
             return;
         }
-        FileRestoreTask file = at.task;
+        FileToRestore file = at.task;
         ManifestEntry entry = file.entry();
         byte[] path = file.path();
         if (at.dataBytes != entry.dataBytes()) {
@@ -340,14 +340,17 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** Keeps what came before the damaged chunk beside the file's name. */
-    private void damaged(FileRestoreTask file, String why) {
+    private void damaged(FileToRestore file, String why) {
         state.failed(file.entry());
         Open at = open;
         String kept = "nothing of it is kept";
         if (at != null && at.task == file) {
-            byte[] aside = concat(TargetFolders.last(file.path()), TargetFolders.utf8(DAMAGED));
+            byte[] aside =
+                    concat(
+                            RestoreFolderManager.last(file.path()),
+                            RestoreFolderManager.utf8(DAMAGED));
             try {
-                int folder = folders.open(TargetFolders.parent(file.path()));
+                int folder = folders.open(RestoreFolderManager.parent(file.path()));
                 if (at.position > 0 && PathBytes.isSafeName(aside)) {
                     Posix.ftruncate(at.fd, at.position, aside);
                     Posix.renameat(at.place.folder(), at.place.name(), folder, aside);
@@ -363,7 +366,7 @@ final class FileContentWriter implements AutoCloseable {
         monitor.error(file.path(), "damaged: " + why + "; " + kept);
     }
 
-    private void drop(FileRestoreTask file, String why) {
+    private void drop(FileToRestore file, String why) {
         state.failed(file.entry());
         monitor.error(file.path(), why);
         abandon();

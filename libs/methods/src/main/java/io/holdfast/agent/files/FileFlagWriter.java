@@ -20,7 +20,7 @@ final class FileFlagWriter {
     /** What chattr calls them, by number of the bit. */
     private static final String FLAG_LETTERS = "sucSiadA..m...jtDT.....C";
 
-    private final RestoreState state;
+    private final SharedRestoreContext state;
     private final JobMonitor monitor;
     private final long mostLinked;
     private final Waiting single = new Waiting();
@@ -62,12 +62,12 @@ final class FileFlagWriter {
     }
 
     /** Files with hard links may take a twelfth of the memory. */
-    FileFlagWriter(RestoreState state) {
+    FileFlagWriter(SharedRestoreContext state) {
         this(state, Runtime.getRuntime().maxMemory() / 12);
     }
 
     /** @param mostLinked bytes of memory for files with hard links */
-    FileFlagWriter(RestoreState state, long mostLinked) {
+    FileFlagWriter(SharedRestoreContext state, long mostLinked) {
         this.mostLinked = mostLinked;
         this.state = state;
         this.monitor = state.monitor();
@@ -120,12 +120,12 @@ final class FileFlagWriter {
     private void set(List<Flagged> flagged, FolderHandles folders) {
         for (Flagged one : flagged) {
             try {
-                int folder = folders.open(TargetFolders.parent(one.path()));
-                byte[] name = TargetFolders.last(one.path());
+                int folder = folders.open(RestoreFolderManager.parent(one.path()));
+                byte[] name = RestoreFolderManager.last(one.path());
                 int fd =
                         Posix.openat(
                                 folder,
-                                name.length == 0 ? TargetFolders.utf8(".") : name,
+                                name.length == 0 ? RestoreFolderManager.utf8(".") : name,
                                 Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW,
                                 0);
                 try {

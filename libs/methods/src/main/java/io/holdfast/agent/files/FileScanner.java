@@ -98,9 +98,9 @@ public final class FileScanner {
                     "nsfs");
 
     private static final byte[] HERE = {};
-    static final byte[] CACHE_TAG = TargetFolders.utf8("CACHEDIR.TAG");
+    static final byte[] CACHE_TAG = RestoreFolderManager.utf8("CACHEDIR.TAG");
     private static final byte[] CACHE_SIGNATURE =
-            TargetFolders.utf8("Signature: 8a477f597d28d172789f06886806bc55");
+            RestoreFolderManager.utf8("Signature: 8a477f597d28d172789f06886806bc55");
 
     private final Rules rules;
     private final List<Rule> patterns = new ArrayList<>();

@@ -10,7 +10,7 @@ import java.util.List;
  * only by the walking thread.
  */
 final class HardLinkRestorer {
-    private final RestoreState state;
+    private final SharedRestoreContext state;
     private final JobMonitor monitor;
     private final int target;
     private final HardLinkIndex firstNames;
@@ -25,7 +25,10 @@ final class HardLinkRestorer {
     }
 
     HardLinkRestorer(
-            RestoreState state, int target, HardLinkIndex firstNames, SourceAncestorPaths places) {
+            SharedRestoreContext state,
+            int target,
+            HardLinkIndex firstNames,
+            SourceAncestorPaths places) {
         this.places = places;
         this.state = state;
         this.monitor = state.monitor();
@@ -71,21 +74,22 @@ final class HardLinkRestorer {
                 }
                 byte[] first = firstName.bytes();
                 try {
-                    int source = from.open(TargetFolders.parent(first));
+                    int source = from.open(RestoreFolderManager.parent(first));
                     if (places.barsLink(link.path())
-                            && (Posix.stat(source, TargetFolders.last(first)).mode() & Posix.S_IFMT)
+                            && (Posix.stat(source, RestoreFolderManager.last(first)).mode()
+                                            & Posix.S_IFMT)
                                     == Posix.S_IFLNK) {
                         monitor.error(link.path(), "refused: " + SourceAncestorPaths.REDIRECTS);
                         continue;
                     }
-                    int folder = folders.open(TargetFolders.parent(link.path()));
-                    byte[] name = TargetFolders.last(link.path());
+                    int folder = folders.open(RestoreFolderManager.parent(link.path()));
+                    byte[] name = RestoreFolderManager.last(link.path());
                     if (state.spec().overwrite().replaces()) {
                         byte[] temporary = state.temporaryName();
-                        Posix.linkat(source, TargetFolders.last(first), folder, temporary);
+                        Posix.linkat(source, RestoreFolderManager.last(first), folder, temporary);
                         replace(folder, temporary, name);
                     } else {
-                        Posix.linkat(source, TargetFolders.last(first), folder, name);
+                        Posix.linkat(source, RestoreFolderManager.last(first), folder, name);
                     }
                     monitor.countFile();
                 } catch (Posix.Failure e) {

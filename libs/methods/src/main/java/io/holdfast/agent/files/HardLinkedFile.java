@@ -11,10 +11,10 @@ final class HardLinkedFile {
     /** See {@link HardLinkTracker#weigh}, for which alone it is. */
     long moreBytes;
 
-    private @Nullable FileContent content;
+    private @Nullable FileReadResult content;
     private boolean claimed;
     private boolean counted;
-    private final List<FileReadTask> waiting = new ArrayList<>();
+    private final List<FileToRead> waiting = new ArrayList<>();
 
     /** @param counted whether the backup has met the file before, and forgotten its content */
     HardLinkedFile(int number, boolean counted) {
@@ -23,7 +23,7 @@ final class HardLinkedFile {
     }
 
     /** Takes what was read or known; false when its bytes have been counted already. */
-    synchronized boolean offer(FileContent found) {
+    synchronized boolean offer(FileReadResult found) {
         boolean first = !counted;
         counted = true;
         content = found;
@@ -31,7 +31,7 @@ final class HardLinkedFile {
     }
 
     /** What is known; else null, and {@code task} either waits or has become the reader. */
-    synchronized @Nullable FileContent claim(FileReadTask task, Runnable waits) {
+    synchronized @Nullable FileReadResult claim(FileToRead task, Runnable waits) {
         if (content == null && claimed) {
             waiting.add(task);
             waits.run();
@@ -41,9 +41,9 @@ final class HardLinkedFile {
     }
 
     /** Ends a claim; the tasks that waited for it. */
-    synchronized List<FileReadTask> release() {
+    synchronized List<FileToRead> release() {
         claimed = false;
-        List<FileReadTask> released = List.copyOf(waiting);
+        List<FileToRead> released = List.copyOf(waiting);
         waiting.clear();
         return released;
     }

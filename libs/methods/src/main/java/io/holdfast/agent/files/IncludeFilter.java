@@ -53,7 +53,7 @@ final class IncludeFilter {
 
     /** The same, as far as it is in these paths below the tree's top; none for no bound. */
     IncludeFilter within(List<String> paths) {
-        return new IncludeFilter(wanted, paths.stream().map(TargetFolders::utf8).toList());
+        return new IncludeFilter(wanted, paths.stream().map(RestoreFolderManager::utf8).toList());
     }
 
     boolean isBounded() {

@@ -2,7 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.AdminConfigFiles;
+import io.holdfast.agent.stream.AgentAllowListFiles;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.MountPointLocks;
@@ -48,7 +48,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
     private static List<MountableVolume> all(Path home) throws IOException {
         Path file = home.resolve("volumes");
         List<String[]> lines =
-                AdminConfigFiles.lines(file, file).stream()
+                AgentAllowListFiles.lines(file, file).stream()
                         .map(line -> line.split("\\s+", -1))
                         .toList();
         if (lines.stream().anyMatch(words -> words.length != 4)) {
@@ -129,7 +129,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
 
         private ExternalProgram program(String role, String place) throws IOException {
             String[] names = volume.name().split("/", 2);
-            return AdminConfigFiles.program(volume.home(), names[0], role)
+            return AgentAllowListFiles.program(volume.home(), names[0], role)
                     .and(names[names.length - 1], place)
                     .silentFor(LIMIT);
         }

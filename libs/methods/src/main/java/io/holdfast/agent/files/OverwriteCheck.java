@@ -12,7 +12,9 @@ final class OverwriteCheck {
     /** What has this path below the first folder, not following a symlink; null for nothing. */
     static FileScanner.@Nullable Stat at(FolderHandles folders, byte[] path) throws Posix.Failure {
         try {
-            return Posix.stat(folders.open(TargetFolders.parent(path)), TargetFolders.last(path));
+            return Posix.stat(
+                    folders.open(RestoreFolderManager.parent(path)),
+                    RestoreFolderManager.last(path));
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return null;
@@ -47,7 +49,7 @@ final class OverwriteCheck {
         boolean linkable = backup.hardlink() != 0 && isSameToAll(backup, found, owners);
         if ((linkable || how == Overwrite.CHANGED)
                 && !content.isSame(
-                        backup, folders.open(TargetFolders.parent(at.bytes())), at.name())) {
+                        backup, folders.open(RestoreFolderManager.parent(at.bytes())), at.name())) {
             return how != Overwrite.CHANGED;
         }
         if (linkable) {

@@ -37,7 +37,7 @@ final class PartialFileCleanup {
 
     /** A name for something that is not whole yet. */
     static byte[] name(UUID job, long number) {
-        return TargetFolders.utf8(BEFORE + job + "-" + number);
+        return RestoreFolderManager.utf8(BEFORE + job + "-" + number);
     }
 
     /**

@@ -46,7 +46,7 @@ final class PendingFsyncs {
     private boolean syncEach(int target, boolean isNew) throws IOException {
         try (FolderHandles open = new FolderHandles(target)) {
             for (TreePath at : files) {
-                int folder = open.open(TargetFolders.parent(at.bytes()));
+                int folder = open.open(RestoreFolderManager.parent(at.bytes()));
                 try (OpenFile file = OpenFile.open(folder, at.name())) {
                     file.sync();
                 }

@@ -1,7 +1,7 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobThreads;
+import io.holdfast.agent.piece.JobThreadJoiner;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,14 +25,14 @@ final class ReadWorkQueue {
     private boolean ended;
     private @Nullable Throwable failure;
 
-    private record Batch(List<FileReadTask> files) {}
+    private record Batch(List<FileToRead> files) {}
 
     /** What one thread does with the tasks that it takes. */
     interface Worker {
         void folder(FolderInProgress folder) throws IOException;
 
         /** Reads one file, or the files of a {@link SmallFileBundler}. */
-        void unread(List<FileReadTask> files) throws IOException;
+        void unread(List<FileToRead> files) throws IOException;
 
         /** Sends what the worker has gathered, because it is about to wait. */
         void flush();
@@ -50,7 +50,7 @@ final class ReadWorkQueue {
         }
     }
 
-    void offer(List<FileReadTask> together) {
+    void offer(List<FileToRead> together) {
         synchronized (lists) {
             files.addLast(new Batch(together));
             lists.notify();
@@ -77,9 +77,9 @@ final class ReadWorkQueue {
         }
         loop(workers.getFirst());
         for (Thread thread : threads) {
-            JobThreads.join(thread);
+            JobThreadJoiner.join(thread);
         }
-        JobThreads.rethrow(failure);
+        JobThreadJoiner.rethrow(failure);
     }
 
     private void loop(Worker worker) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Restores a data piece, or selected paths, into a folder. One thread walks the manifest ({@link TreeWriter}); others read chunks
+ * Restores a data piece, or selected paths, into a folder. One thread walks the manifest ({@link RestoreTreeWriter}); others read chunks
  * in batches, verify and write them ({@link FileContentWriter}). Hard links come when all files are there, modes and times of
  * folders last, deepest first; in a large tree this is done for the part that is complete, so that memory does not grow with the
  * tree. The piece is untrusted: it may fail its restore, but not the agent.
@@ -23,7 +23,7 @@ import java.util.UUID;
  * below it is ever followed, also none that somebody plants meanwhile. Invalid names ({@code ..}, a slash) are refused.
  *
  * <p>The target may belong to an untrusted user. So files are unreachable until they have their owner and permissions
- * ({@link TargetFolders}). These are set by descriptor only and come from the backup, regardless of the target's default ACLs. A
+ * ({@link RestoreFolderManager}). These are set by descriptor only and come from the backup, regardless of the target's default ACLs. A
  * folder that was swapped meanwhile gets no attributes. {@code chattr} flags are set last.
  *
  * <p>A file with a chunk that is missing or damaged is named as an error; what came before that
@@ -52,7 +52,7 @@ public final class RestoreJob {
     private final JobStorage storage;
     private final JobMonitor monitor;
     private final TargetSymlinkTrace route = new TargetSymlinkTrace();
-    private final RestoreState state;
+    private final SharedRestoreContext state;
 
     /**
      * What to restore, and where to.
@@ -133,7 +133,7 @@ public final class RestoreJob {
         this.key = key;
         this.storage = storage;
         this.monitor = monitor;
-        this.state = new RestoreState(spec, monitor);
+        this.state = new SharedRestoreContext(spec, monitor);
     }
 
     /** What an entry takes in memory, at least one. */
@@ -175,7 +175,8 @@ public final class RestoreJob {
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
                 privileged =
-                        new TreeWriter(state, storage, piece, fd, isBlank(fd), start.include())
+                        new RestoreTreeWriter(
+                                        state, storage, piece, fd, isBlank(fd), start.include())
                                 .run(start.top());
                 state.unsynced().sync(fd, spec.target(), route.isNew());
             } finally {
@@ -195,7 +196,7 @@ public final class RestoreJob {
 
     private int openTarget() throws IOException {
         try {
-            return TargetFolders.openTarget(spec.target(), true, route);
+            return RestoreFolderManager.openTarget(spec.target(), true, route);
         } catch (Posix.Failure e) {
             throw unusable(spec, e);
         }
@@ -217,8 +218,10 @@ public final class RestoreJob {
 
     /** The name that a piece of a single file gets below the target: its own. */
     static byte[] nameOfSingle(PieceReader piece) {
-        byte[] name = TargetFolders.last(TargetFolders.utf8(piece.header().record().root()));
-        return PathBytes.isSafeName(name) ? name : TargetFolders.utf8("restored");
+        byte[] name =
+                RestoreFolderManager.last(
+                        RestoreFolderManager.utf8(piece.header().record().root()));
+        return PathBytes.isSafeName(name) ? name : RestoreFolderManager.utf8("restored");
     }
 
     /** Whether a piece may bring a name. No backup holds that of an unfinished file: the next one would count as half restored. */

@@ -115,7 +115,7 @@ public final class RestorePreview {
     /** -1 when it is not there. */
     private int openTarget() throws IOException {
         try {
-            return TargetFolders.openTarget(spec.target(), false, route);
+            return RestoreFolderManager.openTarget(spec.target(), false, route);
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return -1;

@@ -41,7 +41,7 @@ public record RestoreSpaceBudget(long bytes, long inodes) {
 
     /** Lets a restore leave the reserve of the disk that an absolute path is on, or would be made on. */
     public static void keep(String target, JobMonitor monitor) {
-        monitor.allowRoom(Long.MAX_VALUE, watch(PathBytes.path(TargetFolders.utf8(target))));
+        monitor.allowRoom(Long.MAX_VALUE, watch(PathBytes.path(RestoreFolderManager.utf8(target))));
     }
 
     /** Says when the reserve of that disk is about to be used. */

@@ -120,7 +120,8 @@ public final class RestoreVerifier {
                 tree.folder(top, HERE);
             } else {
                 String source = piece.header().record().root();
-                tree.compare(top, HERE, TargetFolders.last(TargetFolders.utf8(source)));
+                tree.compare(
+                        top, HERE, RestoreFolderManager.last(RestoreFolderManager.utf8(source)));
             }
             tree.compareParts();
             return chunks;
@@ -216,7 +217,7 @@ public final class RestoreVerifier {
         private void enter(ManifestEntry entry, byte[] path, long heldAbove, Deque<Open> open)
                 throws IOException {
             monitor.checkCancelled();
-            if (heldAbove > ListJob.MAX_HELD_BYTES) {
+            if (heldAbove > PieceListingJob.MAX_HELD_BYTES) {
                 problem(path, "is not compared: the folders above it take too much memory");
                 return;
             }

@@ -1,6 +1,6 @@
 package io.holdfast.agent.files;
 
-import io.holdfast.agent.piece.JobThreads;
+import io.holdfast.agent.piece.JobThreadJoiner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +23,11 @@ final class RestoreWriteQueue {
 
     private static final int BATCHES_AHEAD = 4;
 
-    private final RestoreState state;
+    private final SharedRestoreContext state;
     private final Supplier<FileContentWriter> writers;
     private final BlockingQueue<Batch> batches = new ArrayBlockingQueue<>(BATCHES_AHEAD);
     private final List<Thread> threads = new ArrayList<>();
-    private List<FileRestoreTask> gathered = new ArrayList<>();
+    private List<FileToRestore> gathered = new ArrayList<>();
     private int gatheredChunks;
     private long gatheredBytes;
     private int gatheredKilobytes;
@@ -36,19 +36,19 @@ final class RestoreWriteQueue {
     private static final class Batch {
         static final Batch END = new Batch(List.of());
 
-        private final List<FileRestoreTask> files;
+        private final List<FileToRestore> files;
 
-        Batch(List<FileRestoreTask> files) {
+        Batch(List<FileToRestore> files) {
             this.files = files;
         }
 
-        List<FileRestoreTask> files() {
+        List<FileToRestore> files() {
             return files;
         }
     }
 
     /** @param writers makes a writer for the thread that asks */
-    RestoreWriteQueue(RestoreState state, Supplier<FileContentWriter> writers) {
+    RestoreWriteQueue(SharedRestoreContext state, Supplier<FileContentWriter> writers) {
         this.state = state;
         this.writers = writers;
     }
@@ -69,13 +69,13 @@ final class RestoreWriteQueue {
         for (int i = 0; i < threads.size(); i++) {
             offer(Batch.END);
         }
-        threads.forEach(JobThreads::join);
+        threads.forEach(JobThreadJoiner::join);
         threads.clear();
         state.throwFailure();
     }
 
     /** Adds a file to the next batch. */
-    void gather(FileRestoreTask file) {
+    void gather(FileToRestore file) {
         int chunks = file.entry().content().size();
         if (!gathered.isEmpty()
                 && (gatheredChunks + chunks > BATCH_CHUNKS

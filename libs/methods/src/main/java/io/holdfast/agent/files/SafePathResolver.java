@@ -21,7 +21,7 @@ final class SafePathResolver implements AutoCloseable {
     private boolean guarded = true;
 
     SafePathResolver(byte[] path) throws Posix.Failure {
-        TargetFolders.addNames(names, path);
+        RestoreFolderManager.addNames(names, path);
     }
 
     /** The names that are still to be gone; its user takes out each. */
@@ -66,13 +66,13 @@ final class SafePathResolver implements AutoCloseable {
             enter(ROOT);
             guarded = true;
         }
-        TargetFolders.addNames(names, leadsTo);
+        RestoreFolderManager.addNames(names, leadsTo);
         return absolute;
     }
 
     /** Opens where it stands; the caller closes that. */
     int open(int flags) throws Posix.Failure {
-        return Posix.openat(folder, TargetFolders.utf8("."), flags, 0);
+        return Posix.openat(folder, RestoreFolderManager.utf8("."), flags, 0);
     }
 
     @Override

@@ -21,7 +21,7 @@ public final class SmallFileBundler {
     static final int MOST_FILES = 32;
     private static final int USUAL_FILES = 16;
 
-    private final List<FileReadTask> files = new ArrayList<>();
+    private final List<FileToRead> files = new ArrayList<>();
 
     SmallFileBundler() {}
 
@@ -41,20 +41,20 @@ public final class SmallFileBundler {
     }
 
     /** Whether the bundle ends before this file, which is the next by name that a bundle {@link #takes}. */
-    boolean endsBefore(FileReadTask next) {
+    boolean endsBefore(FileToRead next) {
         return !files.isEmpty()
                 && (files.size() == MOST_FILES
                         || next.stat().uid() != files.getFirst().stat().uid()
                         || (ManifestWriter.hash(next.name()) >>> 16) % USUAL_FILES == 0);
     }
 
-    void add(FileReadTask file) {
+    void add(FileToRead file) {
         files.add(file);
     }
 
     /** Ends the bundle, and begins the next. @return its files; perhaps none */
-    List<FileReadTask> end() {
-        List<FileReadTask> ended = List.copyOf(files);
+    List<FileToRead> end() {
+        List<FileToRead> ended = List.copyOf(files);
         files.clear();
         return ended;
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotMethod implements Method {
     private final FilesMethod files;
-    private final SnapshotManager snapshots;
+    private final BtrfsSnapshotManager snapshots;
     private final InstantSource clock;
 
     /**
@@ -30,7 +30,7 @@ public final class SnapshotMethod implements Method {
      */
     public SnapshotMethod(FilesMethod files, Path notes, InstantSource clock) throws IOException {
         this.files = files;
-        this.snapshots = new SnapshotManager(notes);
+        this.snapshots = new BtrfsSnapshotManager(notes);
         this.clock = clock;
         snapshots.removeLeftovers();
     }

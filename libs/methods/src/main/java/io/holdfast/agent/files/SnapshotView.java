@@ -115,19 +115,20 @@ final class SnapshotView implements AutoCloseable {
     /** Opens a folder of the live tree, through no symlink; the caller closes it. */
     int openLive(byte[] path) throws Posix.Failure {
         try (FolderHandles folders = new FolderHandles(live)) {
-            return Posix.openat(folders.open(TargetFolders.parent(path)), name(path), FOLDER, 0);
+            return Posix.openat(
+                    folders.open(RestoreFolderManager.parent(path)), name(path), FOLDER, 0);
         }
     }
 
     /** Looks at something in the live tree, through no symlink. */
     FileScanner.Stat statLive(byte[] path) throws Posix.Failure {
         try (FolderHandles folders = new FolderHandles(live)) {
-            return Posix.stat(folders.open(TargetFolders.parent(path)), name(path));
+            return Posix.stat(folders.open(RestoreFolderManager.parent(path)), name(path));
         }
     }
 
     private static byte[] name(byte[] path) {
-        return path.length == 0 ? DOT : TargetFolders.last(path);
+        return path.length == 0 ? DOT : RestoreFolderManager.last(path);
     }
 
     /**

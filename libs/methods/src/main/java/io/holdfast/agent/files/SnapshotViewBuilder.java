@@ -27,7 +27,7 @@ final class SnapshotViewBuilder {
     private static final byte[] TOP = {};
 
     private final BackupJob.Spec spec;
-    private final SnapshotManager snapshots;
+    private final BtrfsSnapshotManager snapshots;
     private final JobMonitor monitor;
     private final FileScanner scanner;
     private final IncludeFilter sources;
@@ -49,7 +49,7 @@ final class SnapshotViewBuilder {
     private int looked;
 
     private SnapshotViewBuilder(
-            BackupJob.Spec spec, Path source, SnapshotManager snapshots, JobMonitor monitor)
+            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, JobMonitor monitor)
             throws IOException {
         this.spec = spec;
         this.snapshots = snapshots;
@@ -58,7 +58,7 @@ final class SnapshotViewBuilder {
         this.mounts = MountTable.read();
         boolean oneFile = !Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS);
         this.base = oneFile ? source.resolveSibling("") : source;
-        List<byte[]> several = spec.sources().stream().map(TargetFolders::utf8).toList();
+        List<byte[]> several = spec.sources().stream().map(RestoreFolderManager::utf8).toList();
         byte[] file = oneFile ? PathBytes.name(source) : TOP;
         this.named = oneFile || several.isEmpty() ? List.of(file) : several;
         this.sources = new IncludeFilter(oneFile ? named : several);
@@ -74,7 +74,7 @@ final class SnapshotViewBuilder {
      * @throws JobFailed when a source can have none
      */
     static SnapshotView take(
-            BackupJob.Spec spec, Path source, SnapshotManager snapshots, JobMonitor monitor)
+            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, JobMonitor monitor)
             throws IOException {
         SnapshotViewBuilder taker = new SnapshotViewBuilder(spec, source, snapshots, monitor);
         try {
@@ -137,7 +137,7 @@ final class SnapshotViewBuilder {
             throw refused(source, "it is a file that is mounted. Name its real path");
         }
         homes.put(stat.device(), source);
-        for (byte[] at = source; at.length > 0; at = TargetFolders.parent(at)) {
+        for (byte[] at = source; at.length > 0; at = RestoreFolderManager.parent(at)) {
             ahead.add(at);
         }
     }
@@ -148,7 +148,7 @@ final class SnapshotViewBuilder {
         }
         for (byte[] at = path;
                 at.length > 0 && !sources.leadsTo(at);
-                at = TargetFolders.parent(at)) {
+                at = RestoreFolderManager.parent(at)) {
             if (scanner.excluded(at, () -> true)) {
                 return false;
             }

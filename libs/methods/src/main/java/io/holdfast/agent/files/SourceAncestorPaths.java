@@ -31,7 +31,7 @@ record SourceAncestorPaths(List<byte[]> root, List<byte[]> several) {
         }
         String target = TargetSymlinkTrace.direct(spec.target());
         return sources.stream()
-                .map(source -> TargetSymlinkTrace.direct(TargetFolders.utf8(source)))
+                .map(source -> TargetSymlinkTrace.direct(RestoreFolderManager.utf8(source)))
                 .filter(source -> ClientResource.isIn(source, target))
                 .map(source ->
                         PathEscaper.readings(RestoreRoot.relative(source, target)).getFirst())

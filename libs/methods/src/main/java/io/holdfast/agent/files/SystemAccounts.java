@@ -73,7 +73,7 @@ final class SystemAccounts {
                 return OptionalInt.empty();
             }
             if (error != Posix.ERANGE || bytes >= MOST_TEXT_BYTES) {
-                throw new Posix.Failure(function, TargetFolders.utf8(name), error);
+                throw new Posix.Failure(function, RestoreFolderManager.utf8(name), error);
             }
         }
     }

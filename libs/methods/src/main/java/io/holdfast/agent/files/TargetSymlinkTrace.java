@@ -22,7 +22,7 @@ final class TargetSymlinkTrace {
     static void requireDirect(byte[] target) throws IOException {
         TargetSymlinkTrace route = new TargetSymlinkTrace();
         try {
-            Posix.close(TargetFolders.openTarget(target, false, route));
+            Posix.close(RestoreFolderManager.openTarget(target, false, route));
         } catch (Posix.Failure e) {
             // What is missing is made later, and what else is wrong told then.
         }
@@ -37,7 +37,7 @@ final class TargetSymlinkTrace {
     /** Where a path leads that has no symlink on its way. */
     static String direct(byte[] path) {
         Deque<byte[]> steps = new ArrayDeque<>();
-        TargetFolders.addNames(steps, path);
+        RestoreFolderManager.addNames(steps, path);
         TargetSymlinkTrace route = new TargetSymlinkTrace();
         steps.forEach(route::enter);
         return route.place();

@@ -6,10 +6,10 @@
  * finishes the last entry of a directory writes its manifest node. {@link io.holdfast.agent.files.FileCache} remembers what did not
  * change. A restore ({@link io.holdfast.agent.files.RestoreJob}) walks the manifest from the top, and never leaves its target. Both
  * resolve each name relative to an open folder ({@code FolderHandles}) and follow no symlink; a restore creates files where other
- * users cannot reach them ({@code TargetFolders}).
+ * users cannot reach them ({@code RestoreFolderManager}).
  *
  * <p>{@link io.holdfast.agent.files.SnapshotMethod} makes the same backup from snapshots of btrfs: {@code SnapshotViewBuilder}
- * takes them, a {@code SnapshotView} leads the walk through them, and {@code SnapshotManager} tracks and removes them.
+ * takes them, a {@code SnapshotView} leads the walk through them, and {@code BtrfsSnapshotManager} tracks and removes them.
  *
  * <p>Names are bytes here, as in the file system. {@link io.holdfast.agent.files.PathBytes} carries
  * them through {@code java.nio.file}, and {@code Posix} holds the few system calls that the JDK

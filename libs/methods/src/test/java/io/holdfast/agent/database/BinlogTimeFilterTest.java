@@ -40,8 +40,10 @@ class BinlogTimeFilterTest {
                         .chosen(new ByteArrayInputStream(log));
         in.skipNBytes(4);
         List<String> played = new ArrayList<>();
-        for (var next = BinlogEvent.read(in); next.isPresent(); next = BinlogEvent.read(in)) {
-            BinlogEvent event = next.get();
+        for (var next = BinlogEventHead.read(in);
+                next.isPresent();
+                next = BinlogEventHead.read(in)) {
+            BinlogEventHead event = next.get();
             if (event.begins()) {
                 played.add("");
             }
@@ -84,7 +86,7 @@ class BinlogTimeFilterTest {
     }
 
     private static byte[] kept(byte[] log, String database) throws IOException {
-        return new SingleDatabaseBinlog(
+        return new BinlogDatabaseFilter(
                         new BinlogDatabaseMatcher(database), new ByteArrayInputStream(log))
                 .kept(new ByteArrayInputStream(log))
                 .readAllBytes();

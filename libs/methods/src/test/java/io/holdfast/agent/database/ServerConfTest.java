@@ -22,8 +22,8 @@ class ServerConfTest {
                 Files.writeString(folder.resolve("postgres.conf"), text, StandardCharsets.UTF_16);
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-        DatabaseConnection server =
-                DatabaseConnection.named(home, "postgres", DatabaseConnection.MAIN);
+        DatabaseConnectionConfig server =
+                DatabaseConnectionConfig.named(home, "postgres", DatabaseConnectionConfig.MAIN);
         assertThat(
                         Stream.of("host", "user", "logs", "password")
                                 .map(key -> server.get(key).orElseThrow()))

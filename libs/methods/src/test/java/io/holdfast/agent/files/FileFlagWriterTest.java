@@ -21,7 +21,7 @@ class FileFlagWriterTest {
     private final JobMonitor monitor = new JobMonitor((_, _, _) -> {});
     private final FileFlagWriter flags =
             new FileFlagWriter(
-                    new RestoreState(
+                    new SharedRestoreContext(
                             new RestoreJob.Spec(
                                     UUID.randomUUID(),
                                     UUID.randomUUID(),

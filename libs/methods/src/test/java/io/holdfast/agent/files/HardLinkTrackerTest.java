@@ -37,8 +37,8 @@ class HardLinkTrackerTest {
 
     @Test
     void anOldFileIsReadAgainButCountedOnce() {
-        FileContent content =
-                new FileContent(
+        FileReadResult content =
+                new FileReadResult(
                         null,
                         0,
                         true,

@@ -137,7 +137,9 @@ class LargeTreesTest {
     @Test
     void aNameThatIsListedTwiceCountsOnce() {
         List<byte[]> listed =
-                Stream.of("b", "\u00e4", "a", "b", "a", "b").map(TargetFolders::utf8).toList();
+                Stream.of("b", "\u00e4", "a", "b", "a", "b")
+                        .map(RestoreFolderManager::utf8)
+                        .toList();
         assertThat(FileScanner.sorted(new ArrayList<>(listed)))
                 .map(name -> new String(name, StandardCharsets.UTF_8))
                 .containsExactly("a", "b", "\u00e4");

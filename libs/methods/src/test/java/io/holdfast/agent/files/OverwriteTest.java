@@ -145,7 +145,8 @@ class OverwriteTest {
         Files.writeString(old.resolve(".holdfast-" + UUID.randomUUID() + "-8"), "half");
         Path mine = in.resolve(".holdfast-notes");
         Files.writeString(mine, "of a user");
-        int folder = TargetFolders.openTarget(PathBytes.of(in), false, new TargetSymlinkTrace());
+        int folder =
+                RestoreFolderManager.openTarget(PathBytes.of(in), false, new TargetSymlinkTrace());
         try {
             PartialFileCleanup.remove(folder, new byte[0], Instant.now().minusSeconds(60), true);
             assertThat(old).as("it may be another restore's").exists();

@@ -187,7 +187,7 @@ class RestoreJobTest {
             new ProcessBuilder("rm", "-rf", target.toString()).start().waitFor();
         }
         List<String> listed = new ArrayList<>();
-        new ListJob(
+        new PieceListingJob(
                         found -> found.open(jobs.keys),
                         jobs.storage,
                         entry -> listed.add(entry.getType() + " " + entry.getSize()))
@@ -281,7 +281,8 @@ class RestoreJobTest {
             piece = commit(sealer, down);
         }
         int[] listed = {0};
-        ListJob list = new ListJob(found -> found.open(jobs.keys), jobs.storage, _ -> listed[0]++);
+        PieceListingJob list =
+                new PieceListingJob(found -> found.open(jobs.keys), jobs.storage, _ -> listed[0]++);
         assertThatThrownBy(() -> list.run(piece, "", true)).hasMessageContaining("no memory");
         assertThat((long) listed[0]).isBetween(fitting / 2, fitting + 2);
 
@@ -529,14 +530,16 @@ class RestoreJobTest {
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             List<ManifestEntry> entries =
                     List.of(
-                            ManifestEntry.file(TargetFolders.utf8("file"), known, 0, 5, List.of()),
+                            ManifestEntry.file(
+                                    RestoreFolderManager.utf8("file"), known, 0, 5, List.of()),
                             ManifestEntry.directory(
-                                    TargetFolders.utf8("folder"),
+                                    RestoreFolderManager.utf8("folder"),
                                     known,
                                     manifest.directory(List.of())),
-                            ManifestEntry.file(TargetFolders.utf8("link"), known, 0, 5, List.of()),
                             ManifestEntry.file(
-                                    TargetFolders.utf8("other"), unknown, 0, 0, List.of()));
+                                    RestoreFolderManager.utf8("link"), known, 0, 5, List.of()),
+                            ManifestEntry.file(
+                                    RestoreFolderManager.utf8("other"), unknown, 0, 0, List.of()));
             piece = commit(sealer, manifest.directory(entries));
         }
         assertThat(jobs.restore(piece, target, false).errors()).isZero();
@@ -675,11 +678,11 @@ class RestoreJobTest {
         Path outside = Files.createDirectories(dir.resolve("outside/b"));
         int fd = Posix.openat(Posix.AT_FDCWD, PathBytes.of(target), Posix.O_DIRECTORY, 0);
         try (FolderHandles folders = new FolderHandles(fd)) {
-            folders.open(TargetFolders.utf8("a/b"));
+            folders.open(RestoreFolderManager.utf8("a/b"));
             folders.open(new byte[0]);
             Files.move(target.resolve("a"), target.resolve("was-a"));
             Files.createSymbolicLink(target.resolve("a"), outside.getParent());
-            assertThatThrownBy(() -> folders.open(TargetFolders.utf8("a/b")))
+            assertThatThrownBy(() -> folders.open(RestoreFolderManager.utf8("a/b")))
                     .isInstanceOf(Posix.Failure.class);
         } finally {
             Posix.close(fd);
@@ -761,7 +764,7 @@ class RestoreJobTest {
 
     private List<String> list(ChunkId piece, String path, boolean recursive) throws IOException {
         List<String> shown = new ArrayList<>();
-        new ListJob(
+        new PieceListingJob(
                         found -> found.open(jobs.keys),
                         jobs.storage,
                         entry -> shown.add(PathBytes.text(entry.getPath().toByteArray())))

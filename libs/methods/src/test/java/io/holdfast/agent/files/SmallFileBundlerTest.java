@@ -120,11 +120,11 @@ class SmallFileBundlerTest {
         assertThat(bundle.endsBefore(ownedBy(2))).isTrue();
     }
 
-    private static FileReadTask ownedBy(int uid) {
+    private static FileToRead ownedBy(int uid) {
         Timestamp time = new Timestamp(0, 0);
         FileScanner.Stat stat =
                 new FileScanner.Stat(Posix.S_IFREG, uid, 0, 5, time, time, 1, 1, 0, 1, 1, false);
-        return new FileReadTask(
+        return new FileToRead(
                 new FolderInProgress(null, TreePath.TOP, stat, -1),
                 new byte[] {'a'},
                 stat,

@@ -91,7 +91,7 @@ class SourcesTest {
     void aVeryDeepTreeTakesLittleMemory() throws Exception {
         byte[] name = "n".repeat(250).getBytes(StandardCharsets.US_ASCII);
         int top =
-                TargetFolders.openTarget(
+                RestoreFolderManager.openTarget(
                         PathBytes.of(source.resolve("etc")), false, new TargetSymlinkTrace());
         int at = top;
         for (int i = 0; i < RestoreJob.MAX_DEPTH; i++) {

@@ -45,7 +45,7 @@ class SymlinkPolicyTest {
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("which a user can change");
         assertThatThrownBy(() ->
-                        TargetFolders.openTarget(
+                        RestoreFolderManager.openTarget(
                                 PathBytes.of(path), true, new TargetSymlinkTrace()))
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("leads through the symlink");
@@ -85,7 +85,9 @@ class SymlinkPolicyTest {
                         Files.createDirectory(dir.resolve("shared")), "unix:mode", 01777);
         Path link = Files.createSymbolicLink(shared.resolve("data"), secret);
         assertThat(backUp(link)).isOne();
-        Posix.close(TargetFolders.openTarget(PathBytes.of(link), false, new TargetSymlinkTrace()));
+        Posix.close(
+                RestoreFolderManager.openTarget(
+                        PathBytes.of(link), false, new TargetSymlinkTrace()));
     }
 
     @Test

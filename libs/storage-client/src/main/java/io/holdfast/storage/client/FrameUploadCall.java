@@ -111,7 +111,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         request.addFrames(UnsafeByteOperations.unsafeWrap(gathered, gatheredBytes, length));
         gatheredBytes += length;
         if (gatheredBytes >= GATHER_BYTES
-                || request.getFramesCount() == PooledPutRequest.MAX_FRAMES) {
+                || request.getFramesCount() == ParsedPutRequest.MAX_FRAMES) {
             send();
         }
     }

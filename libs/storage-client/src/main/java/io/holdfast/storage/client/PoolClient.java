@@ -236,7 +236,7 @@ public final class PoolClient implements StorageTarget {
             throws IOException {
         List<ChunkId> all = new ArrayList<>();
         ids.forEach(all::add);
-        new PoolRead(pool(session), this::member).run(all, sink);
+        new ParallelPoolReader(pool(session), this::member).run(all, sink);
     }
 
     /** A member that does not hear this ends the session itself, once it has been idle for long. */

@@ -7,7 +7,7 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PoolMap;
@@ -39,7 +39,7 @@ public final class JobTickets {
     private final TlsMaterial own;
     private final RequestContextCheck check;
     private final EpochNamespace namespace;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final InstantSource clock;
 
     /**
@@ -53,7 +53,7 @@ public final class JobTickets {
             TlsMaterial own,
             RequestContextCheck check,
             EpochNamespace namespace,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             InstantSource clock) {
         this.own = own;
         this.check = check;
@@ -123,7 +123,7 @@ public final class JobTickets {
                             + job
                             + ": "
                             + e.getMessage();
-            alarms.raise(agent.uri(), SecurityAlarms.TICKET, message);
+            alarms.raise(agent.uri(), SecurityAlarmSink.TICKET, message);
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
                     message,

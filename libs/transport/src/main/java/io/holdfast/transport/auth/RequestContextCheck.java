@@ -4,7 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.EpochNamespace;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.RequestContext;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -36,17 +36,17 @@ public final class RequestContextCheck {
 
     private final UUID cluster;
     private final EpochGuard guard;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final EpochNamespace namespace;
 
     /** Checks production's requests for one cluster and one guard. */
-    public RequestContextCheck(UUID cluster, EpochGuard guard, SecurityAlarms alarms) {
+    public RequestContextCheck(UUID cluster, EpochGuard guard, SecurityAlarmSink alarms) {
         this(cluster, guard, alarms, EpochNamespace.PRODUCTION);
     }
 
     /** Checks requests of a namespace; the guard is one of that namespace. */
     public RequestContextCheck(
-            UUID cluster, EpochGuard guard, SecurityAlarms alarms, EpochNamespace namespace) {
+            UUID cluster, EpochGuard guard, SecurityAlarmSink alarms, EpochNamespace namespace) {
         this.cluster = cluster;
         this.guard = guard;
         this.alarms = alarms;
@@ -114,7 +114,7 @@ public final class RequestContextCheck {
                             + ": "
                             + guard.max()
                             + " is obeyed here, and epochs come from nodes alone";
-            alarms.raise(peer.uri(), SecurityAlarms.FOREIGN_EPOCH, message);
+            alarms.raise(peer.uri(), SecurityAlarmSink.FOREIGN_EPOCH, message);
             throw RpcErrors.refused(message, "Take the epoch of the order that a node gave");
         }
         return false;
@@ -130,7 +130,7 @@ public final class RequestContextCheck {
             guard.requirePossible(epoch);
         } catch (ImpossibleEpochException e) {
             alarms.raise(
-                    from.uri(), SecurityAlarms.IMPOSSIBLE_EPOCH, String.valueOf(e.getMessage()));
+                    from.uri(), SecurityAlarmSink.IMPOSSIBLE_EPOCH, String.valueOf(e.getMessage()));
             throw RpcErrors.fromHandler(e);
         }
     }

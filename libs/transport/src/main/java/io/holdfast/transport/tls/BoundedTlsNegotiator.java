@@ -29,11 +29,12 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
                     LoggerFactory.getLogger(BoundedTlsNegotiator.class), System::nanoTime);
 
     private final ProtocolNegotiator tls;
-    private final BiFunction<Channel, Http2Connection, HandshakeListener> met;
+    private final BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> met;
 
     /** @param met notified of each new connection, before its handshake */
     private BoundedTlsNegotiator(
-            ProtocolNegotiator tls, BiFunction<Channel, Http2Connection, HandshakeListener> met) {
+            ProtocolNegotiator tls,
+            BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> met) {
         this.tls = tls;
         this.met = met;
     }
@@ -59,8 +60,8 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
                 InternalProtocolNegotiators.serverTls(context),
                 (channel, http) -> {
                     var connection = channel.attr(ServerEventLoops.CONNECTION).get();
-                    return new HandshakeListener(
-                            new HandshakeMeter(connection),
+                    return new HandshakeMeteringHandler(
+                            new HandshakeCostLimiter(connection),
                             session -> {
                                 PeerIdentity peer = PeerIdentity.of(session);
                                 if (!judge.lets(session) || !roles.contains(peer.role())) {
@@ -154,8 +155,8 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
         return new BoundedTlsNegotiator(
                 InternalProtocolNegotiators.tls(context, null, null),
                 (channel, http) ->
-                        new HandshakeListener(
-                                new HandshakeMeter(null),
+                        new HandshakeMeteringHandler(
+                                new HandshakeCostLimiter(null),
                                 _ -> {
                                     makeRoom(agent, open, channel);
                                     return bound(agent, kept, channel, http).ofAnswers();

@@ -2,7 +2,7 @@ package io.holdfast.transport.tls;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import java.security.PublicKey;
 import java.time.Instant;
@@ -38,7 +38,7 @@ public final class ChannelCache implements AutoCloseable {
     private record Kept(ManagedChannel channel, long turn) {}
 
     private final TlsMaterial tls;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final Map<Key, Kept> channels = new ConcurrentHashMap<>();
     private final AtomicLong made = new AtomicLong();
 
@@ -48,7 +48,7 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     /** @param alarms notified when somebody else answers than was meant */
-    public ChannelCache(TlsMaterial tls, SecurityAlarms alarms) {
+    public ChannelCache(TlsMaterial tls, SecurityAlarmSink alarms) {
         this.tls = tls;
         this.alarms = alarms;
     }

@@ -3,7 +3,7 @@ package io.holdfast.transport.tls;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.holdfast.common.SecurityAlarmLog;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -37,14 +37,14 @@ public final class GrpcServerHost implements AutoCloseable {
         private final TlsMaterial tls;
         private final List<InetSocketAddress> addresses = new ArrayList<>();
         private final Map<BindableService, Set<String>> services = new LinkedHashMap<>();
-        private SecurityAlarms alarms = new SecurityAlarmLog(InstantSource.system());
+        private SecurityAlarmSink alarms = new SecurityAlarmLog(InstantSource.system());
 
         private Builder(TlsMaterial tls) {
             this.tls = tls;
         }
 
         /** Sets the receiver of alarms about unauthorized calls by agents. By default they are only logged. */
-        public Builder alarms(SecurityAlarms told) {
+        public Builder alarms(SecurityAlarmSink told) {
             alarms = told;
             return this;
         }

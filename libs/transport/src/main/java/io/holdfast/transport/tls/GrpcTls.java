@@ -34,7 +34,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslSessionContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.wire.CallDeliveryTracker;
 import io.holdfast.transport.wire.WireCodec;
@@ -125,7 +125,7 @@ public final class GrpcTls {
             List<InetSocketAddress> addresses,
             TlsMaterial tls,
             Map<BindableService, Set<String>> services,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         SslContextBuilder ssl =
                 SslContextBuilder.forServer(tls.keyManager())
                         .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
@@ -224,7 +224,7 @@ public final class GrpcTls {
      * @param alarms notified when somebody else answers there
      */
     public static ManagedChannel channel(
-            Endpoint endpoint, TlsMaterial tls, String role, String id, SecurityAlarms alarms) {
+            Endpoint endpoint, TlsMaterial tls, String role, String id, SecurityAlarmSink alarms) {
         return channel(endpoint, tls, role, id, Optional.empty(), alarms);
     }
 
@@ -235,7 +235,7 @@ public final class GrpcTls {
             String role,
             String id,
             Optional<PublicKey> twin,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         return channel(
                 endpoint,
                 tls,

@@ -2,7 +2,7 @@ package io.holdfast.transport.tls;
 
 import io.github.bucket4j.Bucket;
 import io.holdfast.common.LogSanitizer;
-import io.holdfast.common.TokenBuckets;
+import io.holdfast.common.TokenBucketFactory;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -60,7 +60,7 @@ public final class HandshakeLimiter {
     }
 
     private final class Attempts {
-        final Bucket tokens = TokenBuckets.full(BURST, REFILL, nanoClock);
+        final Bucket tokens = TokenBucketFactory.full(BURST, REFILL, nanoClock);
 
         /** Since it was last full. */
         int failures;

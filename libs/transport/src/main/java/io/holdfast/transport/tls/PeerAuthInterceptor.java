@@ -14,7 +14,7 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.transport.wire.RpcErrors;
 import java.net.SocketAddress;
 import java.security.cert.Certificate;
@@ -47,14 +47,14 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             Attributes.Key.create("holdfast-judged-peer");
 
     /** In a handler: those of its server. */
-    static final Context.Key<SecurityAlarms> ALARMS =
+    static final Context.Key<SecurityAlarmSink> ALARMS =
             Context.keyWithDefault("holdfast-alarms", (_, _, _) -> {});
 
     static final int AGENT_CALLS = 32;
 
     private final TlsMaterial tls;
     private final Map<String, Set<String>> rolesOfService;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
 
     /** Open calls of each agent. */
     private final Map<PeerIdentity, Integer> calls = new ConcurrentHashMap<>();
@@ -63,7 +63,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     private volatile long looked;
 
     PeerAuthInterceptor(
-            TlsMaterial tls, Map<String, Set<String>> rolesOfService, SecurityAlarms alarms) {
+            TlsMaterial tls, Map<String, Set<String>> rolesOfService, SecurityAlarmSink alarms) {
         this.alarms = alarms;
         this.tls = tls;
         this.rolesOfService = Map.copyOf(rolesOfService);
@@ -400,9 +400,9 @@ final class PeerAuthInterceptor implements ServerInterceptor {
 
     /** The refusal of a call that is not for the peer's role. No honest agent makes one. */
     static StatusRuntimeException forbidden(
-            PeerIdentity peer, String message, SecurityAlarms alarms) {
+            PeerIdentity peer, String message, SecurityAlarmSink alarms) {
         if (peer.role().equals(PeerIdentity.AGENT)) {
-            alarms.raise(peer.uri(), SecurityAlarms.REQUEST, message);
+            alarms.raise(peer.uri(), SecurityAlarmSink.REQUEST, message);
         }
         return unauthorized(message);
     }

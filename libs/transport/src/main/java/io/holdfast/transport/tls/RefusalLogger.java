@@ -2,7 +2,7 @@ package io.holdfast.transport.tls;
 
 import io.github.bucket4j.Bucket;
 import io.holdfast.common.LogSanitizer;
-import io.holdfast.common.TokenBuckets;
+import io.holdfast.common.TokenBucketFactory;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -24,7 +24,7 @@ final class RefusalLogger {
 
     RefusalLogger(Logger log, LongSupplier nanoClock) {
         this.log = log;
-        this.lines = TokenBuckets.full(BURST, Duration.ofSeconds(1), nanoClock);
+        this.lines = TokenBucketFactory.full(BURST, Duration.ofSeconds(1), nanoClock);
     }
 
     void tell(String line) {

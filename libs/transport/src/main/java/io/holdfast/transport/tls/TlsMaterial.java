@@ -1,6 +1,6 @@
 package io.holdfast.transport.tls;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.pki.SafeCertificateFactory;
@@ -306,7 +306,7 @@ public final class TlsMaterial {
      *     connection on to anybody
      */
     public X509ExtendedTrustManager trustManager(
-            String role, ExpectedPeer meant, Optional<PublicKey> twin, SecurityAlarms alarms) {
+            String role, ExpectedPeer meant, Optional<PublicKey> twin, SecurityAlarmSink alarms) {
         Set<String> roles = Set.of(role);
         return new IdentityTrustManager((peers, dialled) -> {
             PeerIdentity peer = identify(peers, roles);
@@ -328,7 +328,7 @@ public final class TlsMaterial {
                                 + " "
                                 + id.get()
                                 + ". It has taken that address, or calls are being forwarded";
-                alarms.raise("address " + address, SecurityAlarms.WRONG_IDENTITY, message);
+                alarms.raise("address " + address, SecurityAlarmSink.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }
         });

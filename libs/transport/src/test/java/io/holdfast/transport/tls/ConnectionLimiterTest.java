@@ -206,7 +206,7 @@ class ConnectionLimiterTest {
     void costlyHandshakesStopThoseThatTheirAddressHasBegun() {
         int read = 0;
         for (Connection connection : accept(200, _ -> FLOODER)) {
-            if (new HandshakeMeter(connection).read(1, () -> {})) {
+            if (new HandshakeCostLimiter(connection).read(1, () -> {})) {
                 connection.chargeCpu(Duration.ofSeconds(1).toNanos());
                 read++;
             }
@@ -235,17 +235,17 @@ class ConnectionLimiterTest {
                         Thread.onSpinWait();
                     }
                 };
-        assertThat(new HandshakeMeter(accept(FLOODER)).read(1, works)).isTrue();
+        assertThat(new HandshakeCostLimiter(accept(FLOODER)).read(1, works)).isTrue();
         assertThat(accept(BURST, _ -> FLOODER)).hasSizeLessThan(BURST - 10);
     }
 
     @Test
     void aHandshakeWithoutEndIsCut() {
-        HandshakeMeter meter = new HandshakeMeter(accept(FLOODER));
+        HandshakeCostLimiter meter = new HandshakeCostLimiter(accept(FLOODER));
         assertThat(meter.read(2048, () -> {})).isTrue();
         assertThat(meter.read(64 << 10, () -> {})).as("with the first call behind it").isTrue();
         assertThat(meter.read(1, () -> {})).isFalse();
-        HandshakeMeter drip = new HandshakeMeter(accept(FLOODER));
+        HandshakeCostLimiter drip = new HandshakeCostLimiter(accept(FLOODER));
         assertThat(IntStream.range(0, 1000).filter(_ -> drip.read(1, () -> {})).count())
                 .isBetween(100L, 300L);
     }

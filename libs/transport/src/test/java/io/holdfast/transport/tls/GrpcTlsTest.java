@@ -21,7 +21,7 @@ import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.StoreStatusReply;
 import io.holdfast.agent.proto.v1.StoreStatusRequest;
 import io.holdfast.common.SecurityAlarmLog;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -255,7 +255,7 @@ class GrpcTlsTest {
             assertThat(alarms.alarms())
                     .singleElement()
                     .satisfies(alarm -> {
-                        assertThat(alarm.kind()).isEqualTo(SecurityAlarms.WRONG_IDENTITY);
+                        assertThat(alarm.kind()).isEqualTo(SecurityAlarmSink.WRONG_IDENTITY);
                         assertThat(alarm.subject()).isEqualTo("address " + at);
                         assertThat(alarm.message()).contains("/agent/evil", "agent victim");
                     });

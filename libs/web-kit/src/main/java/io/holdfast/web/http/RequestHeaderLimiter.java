@@ -39,7 +39,7 @@ public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
             while (read.isReadable() && context.channel().isOpen()) {
                 int bytes = body > 0 ? ofBody(read) : ofLine(read);
                 if (parts > MOST) {
-                    HttpConnections.cut(context.channel());
+                    HttpConnectionLimiter.cut(context.channel());
                     return;
                 }
                 context.fireChannelRead(read.readRetainedSlice(bytes));

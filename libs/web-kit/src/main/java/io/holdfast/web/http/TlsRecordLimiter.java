@@ -45,7 +45,7 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
 
     private TlsRecordLimiter(Channel channel) {
         this.tls = channel.pipeline().get(SslHandler.class);
-        this.connection = HttpConnections.of(channel);
+        this.connection = HttpConnectionLimiter.of(channel);
     }
 
     /** Installs the handlers before and behind the TLS of a connection. */
@@ -75,7 +75,7 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
             left = header.hasRemaining() ? 0 : length();
         }
         if (!header.hasRemaining() && !mayGoOn()) {
-            HttpConnections.cut(context.channel());
+            HttpConnectionLimiter.cut(context.channel());
             return;
         }
         int some = Math.min(left, read.readableBytes() - bytes);
@@ -105,7 +105,7 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
             emptyBytes += Math.max(MIN_EMPTY_BYTES, length());
             if (emptyBytes > MAX_EMPTY_BYTES) {
                 connection.chargeCpu(PENALTY_NANOS);
-                HttpConnections.cut(channel);
+                HttpConnectionLimiter.cut(channel);
             }
         }
         header.clear();

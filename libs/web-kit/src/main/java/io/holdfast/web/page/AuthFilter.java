@@ -1,6 +1,6 @@
 package io.holdfast.web.page;
 
-import io.holdfast.web.http.BrowserConnectionLimits;
+import io.holdfast.web.http.BrowserConnectionLimiter;
 import io.micronaut.context.event.BeanCreatedEvent;
 import io.micronaut.context.event.BeanCreatedEventListener;
 import io.micronaut.core.annotation.Order;
@@ -99,7 +99,7 @@ public abstract class AuthFilter<E extends WebExchange> {
         @Override
         public NettyServerCustomizer.Registry onCreated(
                 BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
-            event.getBean().register(new BrowserConnectionLimits());
+            event.getBean().register(new BrowserConnectionLimiter());
             return event.getBean();
         }
     }

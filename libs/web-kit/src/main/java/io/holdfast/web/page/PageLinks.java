@@ -1,6 +1,6 @@
 package io.holdfast.web.page;
 
-import io.holdfast.common.TerminalText;
+import io.holdfast.common.TerminalEscaper;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -50,7 +50,7 @@ public final class PageLinks {
     /** {@code holdfast} with these words, safe to paste into a shell. */
     public static String command(String... words) {
         return Stream.of(words)
-                .map(TerminalText::quoted)
+                .map(TerminalEscaper::quoted)
                 .collect(Collectors.joining(" ", "holdfast ", ""));
     }
 }

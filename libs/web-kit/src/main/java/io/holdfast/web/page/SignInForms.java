@@ -21,9 +21,9 @@ public final class SignInForms {
     }
 
     /** The new password of a form, which has it twice. */
-    public static String chosen(WebExchange visit) throws SignInDenied {
+    public static String chosen(WebExchange visit) throws SignInDeniedException {
         if (!visit.field("new").equals(visit.field("again"))) {
-            throw new SignInDenied("The two new passwords differ.");
+            throw new SignInDeniedException("The two new passwords differ.");
         }
         return visit.field("new");
     }

@@ -1,7 +1,7 @@
 package io.holdfast.web.page;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.web.http.BrowserConnectionLimits;
+import io.holdfast.web.http.BrowserConnectionLimiter;
 import io.holdfast.web.http.RequestBodyLimiter;
 import io.micronaut.http.HttpMethod;
 import io.micronaut.http.HttpRequest;
@@ -96,7 +96,7 @@ public abstract class WebExchange {
     /** Marks the connection as authenticated for this user, so that anonymous floods cannot evict it. */
     public void welcome(String who) {
         if (request instanceof NettyHttpRequest<?> netty) {
-            BrowserConnectionLimits.welcome(netty.getChannelHandlerContext().channel(), who);
+            BrowserConnectionLimiter.welcome(netty.getChannelHandlerContext().channel(), who);
         }
     }
 

@@ -7,10 +7,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 
-/** A listening socket in memory, behind the real {@link HttpConnections.Acceptor}. */
+/** A listening socket in memory, behind the real {@link HttpConnectionLimiter.Acceptor}. */
 public final class TestListener implements AutoCloseable {
     private final EmbeddedChannel listener =
-            new EmbeddedChannel(new HttpConnections.Acceptor(ConnectionLimiter.MAX_PENDING));
+            new EmbeddedChannel(new HttpConnectionLimiter.Acceptor(ConnectionLimiter.MAX_PENDING));
 
     /** A connection from that address; closed when it was refused. */
     public EmbeddedChannel accept(String address, ChannelHandler tls) {

@@ -35,7 +35,7 @@ class TlsRecordLimiterTest {
             this.step = step;
             TlsRecordLimiter.bound(server);
             if (!stranger) {
-                HttpConnections.authenticate(server, "ada");
+                HttpConnectionLimiter.authenticate(server, "ada");
             }
             for (int i = 0; i < 3; i++) {
                 carry();
@@ -101,7 +101,7 @@ class TlsRecordLimiterTest {
     void anAddressDeepInDebtIsReadOnlyWithASession() {
         Line stranger = new Line(true, 1 << 16);
         Line known = new Line(false, 1 << 16);
-        HttpConnections.of(stranger.server).chargeCpu(TimeUnit.HOURS.toNanos(1));
+        HttpConnectionLimiter.of(stranger.server).chargeCpu(TimeUnit.HOURS.toNanos(1));
         assertThat(stranger.carries(1)).isFalse();
         assertThat(known.carries(1)).isTrue();
     }

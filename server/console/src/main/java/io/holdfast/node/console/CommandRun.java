@@ -7,8 +7,8 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.cli.CommandFormSpec;
-import io.holdfast.node.cli.CommandInvocation;
 import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.FilledCommandForm;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.web.page.PageLinks;
 import java.io.IOException;
@@ -99,7 +99,7 @@ public final class CommandRun {
     private volatile boolean stopped;
     private volatile @Nullable Thread thread;
 
-    CommandRun(Caller owner, CommandInvocation invocation) {
+    CommandRun(Caller owner, FilledCommandForm invocation) {
         this.owner = owner;
         this.command = invocation.offer();
         this.line = invocation.line();

@@ -4,7 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.cli.CommandFormSpec;
-import io.holdfast.node.cli.CommandInvocation;
+import io.holdfast.node.cli.FilledCommandForm;
 import io.holdfast.node.cli.InServerCommandRunner;
 import io.micronaut.http.HttpResponse;
 import jakarta.annotation.PreDestroy;
@@ -69,7 +69,7 @@ public final class CommandRunner {
      * @param back where a button leads afterwards
      */
     public HttpResponse<?> show(
-            ConsoleRequest visit, CommandInvocation invocation, String typed, String back) {
+            ConsoleRequest visit, FilledCommandForm invocation, String typed, String back) {
         return visit.go(run(visit, invocation, typed, false).address(back));
     }
 
@@ -79,7 +79,7 @@ public final class CommandRunner {
      * @throws ApiException with what it has said instead
      */
     public <T> T json(
-            ConsoleRequest visit, CommandInvocation invocation, String typed, Class<T> type) {
+            ConsoleRequest visit, FilledCommandForm invocation, String typed, Class<T> type) {
         return run(visit, invocation, typed, true).json(type);
     }
 
@@ -89,7 +89,7 @@ public final class CommandRunner {
      * @throws ApiException when it is not started: the person may not, a value does not fit, or too many run
      */
     public CommandRun run(
-            ConsoleRequest visit, CommandInvocation invocation, String typed, boolean json) {
+            ConsoleRequest visit, FilledCommandForm invocation, String typed, boolean json) {
         require(visit, invocation.offer());
         invocation.check();
         Origin origin = Origin.of(visit.request().getRemoteAddress());
@@ -116,7 +116,7 @@ public final class CommandRunner {
     }
 
     synchronized CommandRun start(
-            Caller person, CommandInvocation invocation, Duration longest, CommandRun.Work work) {
+            Caller person, FilledCommandForm invocation, Duration longest, CommandRun.Work work) {
         List<CommandRun> running =
                 runs.stream().filter(r -> r.state() == CommandRun.State.RUNNING).toList();
         long own = running.stream().filter(r -> r.isOf(person)).count();

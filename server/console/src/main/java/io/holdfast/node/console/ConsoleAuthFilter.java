@@ -22,10 +22,10 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
     private final SessionResolver sessions;
     private final ConsoleContext context;
     private final RequestBodyLimiter allowance = new RequestBodyLimiter();
-    private final List<PageRedirect> detours;
+    private final List<PageRedirectRule> detours;
 
     ConsoleAuthFilter(
-            SessionResolver sessions, ConsoleContext context, List<PageRedirect> detours) {
+            SessionResolver sessions, ConsoleContext context, List<PageRedirectRule> detours) {
         super(ConsoleRequest.class);
         this.sessions = sessions;
         this.context = context;

@@ -24,9 +24,9 @@ class LayoutController {
 
     private static final int FOUND = 8;
 
-    private final ChangeNotifier changes;
+    private final PageReloadNotifier changes;
 
-    LayoutController(ChangeNotifier changes) {
+    LayoutController(PageReloadNotifier changes) {
         this.changes = changes;
     }
 

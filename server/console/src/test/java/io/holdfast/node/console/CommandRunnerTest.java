@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.api.Caller;
-import io.holdfast.node.cli.CommandInvocation;
+import io.holdfast.node.cli.FilledCommandForm;
 import io.holdfast.standard.Rights;
 import java.time.Duration;
 import java.util.Map;
@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 /** Whose a run is, and its bounds. */
 class CommandRunnerTest {
     private static final Duration LONG = Duration.ofMinutes(1);
-    private static final CommandInvocation CHECK =
-            CommandInvocation.of("key check", Map.of("passphrase-file", "correct horse"));
+    private static final FilledCommandForm CHECK =
+            FilledCommandForm.of("key check", Map.of("passphrase-file", "correct horse"));
     private static final CommandRun.Work ENDLESS =
             (_, _) -> {
                 while (!Thread.currentThread().isInterrupted()) {

@@ -82,7 +82,7 @@ class ConsoleAuthFilterTest {
                         at,
                         new ConsoleNodeInfo("acme", "l1", "local", at),
                         HttpsCertificate.of(company, NODE, _ -> {}),
-                        new ChangeNotifier(),
+                        new PageReloadNotifier(),
                         new Ada(
                                 Caller.operator("ada", Rights.ADMINISTRATOR, null),
                                 company,

@@ -61,7 +61,7 @@ public final class AlertDispatcher {
         this(
                 self,
                 data.resolve("alerts"),
-                new AlertChannels(self, data, key, AlertChannels.LIMIT),
+                new MultiChannelAlertTransport(self, data, key, MultiChannelAlertTransport.LIMIT),
                 record,
                 threads,
                 clock);

@@ -34,7 +34,7 @@ final class AlertOutbox {
     private final UUID id;
     private final AlertTransport transport;
     private final SentAlertsFile own;
-    private final DeferredMail deferred;
+    private final DeferredMailQueue deferred;
     private final Consumer<StateCommand> record;
     private final AlertRateLimiter pacing = new AlertRateLimiter();
 
@@ -50,7 +50,7 @@ final class AlertOutbox {
         this.id = id;
         this.transport = transport;
         this.own = own;
-        this.deferred = new DeferredMail(transport);
+        this.deferred = new DeferredMailQueue(transport);
         this.record = record;
     }
 

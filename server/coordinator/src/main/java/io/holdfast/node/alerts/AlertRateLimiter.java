@@ -1,7 +1,7 @@
 package io.holdfast.node.alerts;
 
 import io.github.bucket4j.Bucket;
-import io.holdfast.common.TokenBuckets;
+import io.holdfast.common.TokenBucketFactory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +26,7 @@ final class AlertRateLimiter {
 
     private @Nullable Duration waitsSince;
     private long nowNanos;
-    private final Bucket messages = TokenBuckets.full(BURST, EVERY, () -> nowNanos);
+    private final Bucket messages = TokenBucketFactory.full(BURST, EVERY, () -> nowNanos);
     private Duration retryAt = Duration.ZERO;
     private int failures;
 

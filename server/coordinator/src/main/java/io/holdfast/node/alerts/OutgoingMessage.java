@@ -6,7 +6,7 @@ import java.util.UUID;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
-/** A message in the forms that {@link AlertChannels} sends. None is read as markup. */
+/** A message in the forms that {@link MultiChannelAlertTransport} sends. None is read as markup. */
 interface OutgoingMessage {
     /** Slack takes 3,000 characters in a block, and 50 blocks. */
     int LINES_OF_BLOCK = 2;

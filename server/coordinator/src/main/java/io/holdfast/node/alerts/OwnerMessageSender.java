@@ -22,6 +22,7 @@ public interface OwnerMessageSender {
      * @param key of its certificate
      */
     static OwnerMessageSender of(String self, Path data, PrivateKey key) {
-        return new AlertChannels(self, data, key, AlertChannels.LIMIT)::deliver;
+        return new MultiChannelAlertTransport(self, data, key, MultiChannelAlertTransport.LIMIT)
+                ::deliver;
     }
 }

@@ -1,6 +1,6 @@
 package io.holdfast.node.history;
 
-import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
@@ -27,7 +27,7 @@ final class CapacityForecaster {
 
     /** The first day that counts. */
     static long firstDay(Instant now) {
-        return CatalogHistory.day(now.toEpochMilli() * 1000) - DAYS;
+        return BackupHistoryStore.day(now.toEpochMilli() * 1000) - DAYS;
     }
 
     /** @param fills of all stores from {@link #firstDay} on, oldest first */
@@ -43,7 +43,7 @@ final class CapacityForecaster {
         double days =
                 first.map(f ->
                                 (now.toEpochMilli() * 1e3 - f.getMicros())
-                                        / CatalogHistory.DAY_MICROS)
+                                        / BackupHistoryStore.DAY_MICROS)
                         .orElse(0.0);
         if (days < 1) {
             return unknown(store, "it needs one day of data");

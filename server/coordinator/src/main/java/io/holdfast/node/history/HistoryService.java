@@ -1,6 +1,6 @@
 package io.holdfast.node.history;
 
-import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.catalog.proto.v1.ClientPieces;
 import io.holdfast.catalog.proto.v1.HistorySum;
 import io.holdfast.catalog.proto.v1.StoreFill;
@@ -10,10 +10,10 @@ import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StoreForecast;
-import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.ClientOwnership;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
@@ -58,7 +58,7 @@ public final class HistoryService implements HistoryApi {
 
     private final Site site;
     private final Supplier<ClusterState> record;
-    private final Function<Endpoint, CatalogHistory> catalogs;
+    private final Function<Endpoint, BackupHistoryStore> catalogs;
     private final Supplier<List<StatusView.Store>> stores;
     private final Supplier<Predicate<JobRecord>> proven;
     private final Predicate<ClusterState> forgottenProven;
@@ -80,7 +80,7 @@ public final class HistoryService implements HistoryApi {
     HistoryService(
             Site site,
             Supplier<ClusterState> record,
-            Function<Endpoint, CatalogHistory> catalogs,
+            Function<Endpoint, BackupHistoryStore> catalogs,
             Supplier<List<StatusView.Store>> stores,
             Supplier<Predicate<JobRecord>> proven,
             Predicate<ClusterState> forgottenProven,
@@ -102,9 +102,9 @@ public final class HistoryService implements HistoryApi {
     public static HistoryService of(
             Site site,
             Supplier<ClusterState> record,
-            PeerClients peers,
+            NodeRpcClients peers,
             Supplier<List<StatusView.Store>> stores,
-            DrProtectionMarker marker,
+            DrProtectionRecorder marker,
             Function<StateQueries, Stream<Fact>> heard,
             Predicate<Site> isSilent,
             InstantSource clock) {
@@ -146,8 +146,8 @@ public final class HistoryService implements HistoryApi {
                                         silent,
                                         database -> tally(database, clients, period.days(), now)),
                         Thread::startVirtualThread);
-        ClientRestorePoints standings =
-                new ClientRestorePoints(
+        RestorePointFinder standings =
+                new RestorePointFinder(
                         lookup,
                         proven.get(),
                         forgottenProven.test(lookup.state()),
@@ -169,7 +169,7 @@ public final class HistoryService implements HistoryApi {
                                         .collect(Collectors.joining(", ")),
                 clients.stream()
                         .map(client -> standings.of(client, tally.of(client.id()), silentSite))
-                        .sorted(ClientRestorePoints.WORST_FIRST)
+                        .sorted(RestorePointFinder.WORST_FIRST)
                         .toList(),
                 tally.days());
     }
@@ -215,7 +215,7 @@ public final class HistoryService implements HistoryApi {
     }
 
     private interface Question<T> {
-        T ask(CatalogHistory database) throws RemoteException;
+        T ask(BackupHistoryStore database) throws RemoteException;
     }
 
     /** The first answer; whoever gives none is added to {@code silent}. */
@@ -231,10 +231,10 @@ public final class HistoryService implements HistoryApi {
     }
 
     private DailyOutcomeTotals tally(
-            CatalogHistory database, List<StateQueries.Client> clients, int days, Instant now)
+            BackupHistoryStore database, List<StateQueries.Client> clients, int days, Instant now)
             throws RemoteException {
         long micros = now.toEpochMilli() * 1000;
-        long today = CatalogHistory.day(micros);
+        long today = BackupHistoryStore.day(micros);
         DailyOutcomeTotals tally = new DailyOutcomeTotals(clients, today, days);
         if (clients.isEmpty()) {
             return tally;
@@ -247,7 +247,7 @@ public final class HistoryService implements HistoryApi {
                 remembered.keySet().removeIf(old -> old <= today - REMEMBERED_DAYS);
             }
         }
-        database.sumsSince(micros - CatalogHistory.DAY_MICROS, few(clients))
+        database.sumsSince(micros - BackupHistoryStore.DAY_MICROS, few(clients))
                 .forEach(tally::addLast24h);
         return tally;
     }
@@ -259,7 +259,7 @@ public final class HistoryService implements HistoryApi {
                 : clients.stream().map(client -> client.id().toString()).toList();
     }
 
-    private List<HistorySum> sums(CatalogHistory database, long day, long digest)
+    private List<HistorySum> sums(BackupHistoryStore database, long day, long digest)
             throws RemoteException {
         ReadDay known = remembered.get(day);
         if (known == null || known.digest() != digest) {
@@ -273,7 +273,7 @@ public final class HistoryService implements HistoryApi {
 
     /** Of all catalogs of the nearest site; empty when one is silent. */
     private Optional<Map<String, ClientPieces>> pieces(StateQueries lookup, List<String> only) {
-        List<Endpoint> all = PeerClients.at(lookup, lookup.catalogAddresses(), nearest(lookup));
+        List<Endpoint> all = NodeRpcClients.at(lookup, lookup.catalogAddresses(), nearest(lookup));
         if (all.isEmpty()) {
             return Optional.empty();
         }

@@ -1,11 +1,11 @@
 package io.holdfast.node.history;
 
+import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.catalog.CatalogHistory;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.replication.state.ClusterState;
@@ -48,7 +48,7 @@ public final class HistoryWriter {
     private static final Duration BACK = Duration.ofDays(35);
 
     private final Supplier<ClusterState> record;
-    private final Function<Endpoint, CatalogHistory> catalogs;
+    private final Function<Endpoint, BackupHistoryStore> catalogs;
     private final Supplier<List<StatusView.Store>> stores;
     private final InstantSource clock;
 
@@ -66,7 +66,7 @@ public final class HistoryWriter {
     /** @param stores asks the stores of both sites how full they are */
     public HistoryWriter(
             Supplier<ClusterState> record,
-            Function<Endpoint, CatalogHistory> catalogs,
+            Function<Endpoint, BackupHistoryStore> catalogs,
             Supplier<List<StatusView.Store>> stores,
             InstantSource clock) {
         this.record = record;
@@ -78,7 +78,8 @@ public final class HistoryWriter {
     /** Every catalog database, those of one site first. */
     static List<Endpoint> databases(StateQueries record, Site first) {
         return Stream.of(first, first.peer())
-                .flatMap(site -> PeerClients.at(record, record.catalogAddresses(), site).stream())
+                .flatMap(
+                        site -> NodeRpcClients.at(record, record.catalogAddresses(), site).stream())
                 .distinct()
                 .toList();
     }
@@ -109,7 +110,7 @@ public final class HistoryWriter {
     private void welcome(Endpoint at, Instant now) {
         String known = level.remove(at);
         try {
-            CatalogHistory database = catalogs.apply(at);
+            BackupHistoryStore database = catalogs.apply(at);
             String incarnation = database.incarnation();
             if (!incarnation.equals(known)) {
                 if (level.isEmpty()) {
@@ -127,13 +128,13 @@ public final class HistoryWriter {
         }
     }
 
-    private static void exchange(CatalogHistory one, CatalogHistory other, Instant now)
+    private static void exchange(BackupHistoryStore one, BackupHistoryStore other, Instant now)
             throws RemoteException {
         give(one, other, now);
         give(other, one, now);
     }
 
-    private static void give(CatalogHistory from, CatalogHistory to, Instant now)
+    private static void give(BackupHistoryStore from, BackupHistoryStore to, Instant now)
             throws RemoteException {
         Map<Long, Long> there = to.digests(0);
         for (var day : new TreeMap<>(from.digests(0)).reversed().entrySet()) {
@@ -181,7 +182,7 @@ public final class HistoryWriter {
 
     private void tellFills(Instant now) {
         long micros = now.toEpochMilli() * 1000;
-        long today = CatalogHistory.day(micros);
+        long today = BackupHistoryStore.day(micros);
         for (StatusView.Store store : stores.get()) {
             if (store.reachable() && !Objects.equals(filled.put(store.endpoint(), today), today)) {
                 tell(

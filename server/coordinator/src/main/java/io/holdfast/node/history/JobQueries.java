@@ -10,7 +10,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -142,7 +142,7 @@ public final class JobQueries {
     }
 
     private String name(JobRecord job) {
-        return names.computeIfAbsent(job.client(), id -> ApiViews.clientName(state, id));
+        return names.computeIfAbsent(job.client(), id -> ApiViewFactory.clientName(state, id));
     }
 
     /** That of a restore may name files, which are not for everybody who sees the job. */
@@ -184,7 +184,7 @@ public final class JobQueries {
                 Moment.of(job.openedMicros()),
                 lost.contains(job.id()) ? "Its data was lost with the store" : message(job),
                 job.totals().warnings(),
-                runs(job) ? heard : ApiViews.totals(job),
+                runs(job) ? heard : ApiViewFactory.totals(job),
                 runs(job) && heard != null ? part(job, heard).orElse(null) : null);
     }
 

@@ -1,8 +1,8 @@
 package io.holdfast.node.history;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.catalog.CatalogHistory;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FeedApi;
@@ -48,7 +48,7 @@ public final class PortalJobFeed implements FeedApi {
     private static final Pattern PLACE = Pattern.compile("([\\w-]{22})\\.(\\d{1,18})");
 
     private final Supplier<ClusterState> record;
-    private final Function<Endpoint, CatalogHistory> catalogs;
+    private final Function<Endpoint, BackupHistoryStore> catalogs;
     private final SealingKey seal;
     private final InstantSource clock;
     private final Semaphore turn = new Semaphore(1, true);
@@ -65,7 +65,7 @@ public final class PortalJobFeed implements FeedApi {
     /** @param seal that all nodes have */
     public PortalJobFeed(
             Supplier<ClusterState> record,
-            Function<Endpoint, CatalogHistory> catalogs,
+            Function<Endpoint, BackupHistoryStore> catalogs,
             SealingKey seal,
             InstantSource clock) {
         this.record = record;
@@ -164,7 +164,7 @@ public final class PortalJobFeed implements FeedApi {
         boolean silent = false;
         for (Endpoint at : HistoryWriter.databases(lookup, lookup.state().epoch().site())) {
             try {
-                CatalogHistory database = catalogs.apply(at);
+                BackupHistoryStore database = catalogs.apply(at);
                 String name = seal.mark("database " + database.incarnation());
                 long seq = before.getOrDefault(name, 0L);
                 List<HistoryRun> some = database.runsAfter(seq, only);
@@ -203,10 +203,10 @@ public final class PortalJobFeed implements FeedApi {
     }
 
     private Optional<Run> told(HistoryRun run, Known systems) {
-        long day = CatalogHistory.day(run.getMicros());
+        long day = BackupHistoryStore.day(run.getMicros());
         return Optional.ofNullable(systems.byClient().get(run.getClient()))
                 .filter(system ->
-                        day >= CatalogHistory.day(clock.millis() * 1000) - system.keepDays())
+                        day >= BackupHistoryStore.day(clock.millis() * 1000) - system.keepDays())
                 .map(system ->
                         new Run(
                                 system.system(),

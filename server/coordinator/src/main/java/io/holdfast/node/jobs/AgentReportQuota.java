@@ -9,7 +9,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Limits the space that the reports of one client's agent take in the cluster state. Each report is bounded ({@link AgentReportLimits}),
+ * Limits the space that the reports of one client's agent take in the cluster state. Each report is bounded ({@link AgentReportTruncator}),
  * but every node keeps thousands of them in memory, several times over while it writes a snapshot. Once a client has used up its share, a
  * few lines of each further report are kept, until the cluster state has dropped its older jobs. Pure.
  */

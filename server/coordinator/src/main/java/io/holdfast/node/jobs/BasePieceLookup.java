@@ -6,7 +6,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.MergedCatalogReader;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -28,7 +28,7 @@ final class BasePieceLookup {
 
     /** The same ticket, with the client's newest pieces from the catalogs where the cluster state has no complete backup of it any more. Blocks. */
     static TicketBody.Builder into(
-            TicketBody.Builder ticket, StateQueries lookup, PeerClients peers, UUID client) {
+            TicketBody.Builder ticket, StateQueries lookup, NodeRpcClients peers, UUID client) {
         ClusterState state = lookup.state();
         if (state.backedMicros(client).isEmpty()
                 || state.jobsOf(client).stream().anyMatch(JobRecord::isGoodBackup)) {

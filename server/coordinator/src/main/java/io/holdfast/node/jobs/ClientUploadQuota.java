@@ -43,7 +43,8 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
                                         .mapToLong(job -> job.totals().bytesStored())
                                         .reduce(
                                                 0,
-                                                (sum, more) -> AgentReportLimits.count(sum + more)),
+                                                (sum, more) ->
+                                                        AgentReportTruncator.count(sum + more)),
                                 lookup.state()
                                         .keepsJobsFrom()
                                         .map(JobRecord::openedMicros)

@@ -7,7 +7,7 @@ import io.holdfast.agent.proto.v1.ReadSettingsRequest;
 import io.holdfast.agent.proto.v1.SettingsGrpc;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A connection to one device, for the two calls of {@code settings.proto}. Each call fills in this node's epoch. What
- * a device says in an exception is quoted and cut ({@link AgentReportLimits}), and is never an epoch to obey.
+ * a device says in an exception is quoted and cut ({@link AgentReportTruncator}), and is never an epoch to obey.
  */
 interface DeviceConnection extends AutoCloseable {
     ReadSettingsReply read(ReadSettingsRequest.Builder request) throws RemoteException;
@@ -33,12 +33,12 @@ interface DeviceConnection extends AutoCloseable {
     }
 
     /** By gRPC. A line hangs up when it is closed: a node cannot keep thousands open. */
-    static Factory over(PeerClients peers) {
+    static Factory over(NodeRpcClients peers) {
         return (address, client) -> new Grpc(peers, peers.dialOnce(address, client));
     }
 
     /** The line of a running node. */
-    record Grpc(PeerClients peers, ManagedChannel channel) implements DeviceConnection {
+    record Grpc(NodeRpcClients peers, ManagedChannel channel) implements DeviceConnection {
         private static final Duration TAG = Duration.ofSeconds(15);
         private static final Duration SETTINGS = Duration.ofSeconds(60);
         private static final int MAX_ANSWER = 384 << 10;
@@ -70,7 +70,7 @@ interface DeviceConnection extends AutoCloseable {
         }
 
         private static RemoteException said(StatusRuntimeException answer) {
-            RemoteException said = AgentReportLimits.refusal(answer);
+            RemoteException said = AgentReportTruncator.refusal(answer);
             return said instanceof RemoteException.Refused refused && refused.stale()
                     ? new RemoteException.Unavailable(String.valueOf(said.getMessage()), answer)
                     : said;

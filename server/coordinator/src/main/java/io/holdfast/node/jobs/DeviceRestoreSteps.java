@@ -2,7 +2,7 @@ package io.holdfast.node.jobs;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.proto.v1.GroupKey;
 import io.holdfast.agent.proto.v1.GroupOrder;
@@ -10,10 +10,10 @@ import io.holdfast.agent.proto.v1.ReadSettingsRequest;
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
-import io.holdfast.node.jobs.GroupRestoreJob.Device;
+import io.holdfast.node.jobs.GroupRestoreRecord.Device;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.standard.ClientResource;
@@ -32,22 +32,22 @@ import org.jspecify.annotations.Nullable;
  * an operator who may record it.
  */
 final class DeviceRestoreSteps {
-    private final GroupRestoreJob job;
+    private final GroupRestoreRecord job;
     private final List<TagRule> rules;
     private final GroupOrder order;
     private final List<LoadedReference> pieces;
     private final DeviceConnection.Factory dial;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
 
     /** A reference backup, or why this node does not have it now. */
     record LoadedReference(@Nullable SettingsPiece piece, String problem) {}
 
     /** @param pieces one for each reference */
     DeviceRestoreSteps(
-            GroupRestoreJob job,
+            GroupRestoreRecord job,
             List<LoadedReference> pieces,
             DeviceConnection.Factory dial,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         this.job = job;
         this.rules = job.rules();
         this.pieces = List.copyOf(pieces);
@@ -81,7 +81,7 @@ final class DeviceRestoreSteps {
         } catch (ApiException | IllegalArgumentException e) {
             return device.with(
                     DeviceResult.FAILED,
-                    "Its address cannot be resolved: " + AgentReportLimits.line(e.getMessage()));
+                    "Its address cannot be resolved: " + AgentReportTruncator.line(e.getMessage()));
         }
     }
 
@@ -92,9 +92,9 @@ final class DeviceRestoreSteps {
             String tag =
                     line.read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
                             .getTag();
-            Optional<String> lie = DeviceSettingsJobs.lie(view, tag);
+            Optional<String> lie = DeviceSettingsJobRunner.lie(view, tag);
             if (lie.isPresent()) {
-                alarms.raise("client " + view.name(), SecurityAlarms.FALSE_REPORT, lie.get());
+                alarms.raise("client " + view.name(), SecurityAlarmSink.FALSE_REPORT, lie.get());
                 return device.with(DeviceResult.FAILED, lie.get());
             }
             return matched(
@@ -135,8 +135,8 @@ final class DeviceRestoreSteps {
         }
         GroupKey.Builder key = GroupKey.newBuilder().setOrder(order);
         byte[] pads = Base64.getDecoder().decode(device.pads());
-        for (int at = 0; at < pads.length; at += GroupRestoreOrders.PAD_BYTES) {
-            key.addPads(ByteString.copyFrom(pads, at, GroupRestoreOrders.PAD_BYTES));
+        for (int at = 0; at < pads.length; at += GroupRestoreOrderCrypto.PAD_BYTES) {
+            key.addPads(ByteString.copyFrom(pads, at, GroupRestoreOrderCrypto.PAD_BYTES));
         }
         try {
             WriteSettingsReply reply =

@@ -2,7 +2,7 @@ package io.holdfast.node.jobs;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.proto.v1.GroupOrder;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
@@ -11,8 +11,8 @@ import io.holdfast.node.api.GroupRestoreApi.GroupRule;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.node.api.Moment;
-import io.holdfast.node.jobs.GroupRestoreJob.Attester;
-import io.holdfast.node.jobs.GroupRestoreJob.Device;
+import io.holdfast.node.jobs.GroupRestoreRecord.Attester;
+import io.holdfast.node.jobs.GroupRestoreRecord.Device;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -88,17 +88,18 @@ public final class GroupRestorePlanner {
                 "a rule names no reference");
         require(
                 plan.retrySeconds() >= 0
-                        && plan.retrySeconds() <= GroupRestoreOrders.LIFE.toSeconds(),
-                "devices can be tried again for at most " + TimeSpan.of(GroupRestoreOrders.LIFE));
+                        && plan.retrySeconds() <= GroupRestoreOrderCrypto.LIFE.toSeconds(),
+                "devices can be tried again for at most "
+                        + TimeSpan.of(GroupRestoreOrderCrypto.LIFE));
         requireRoom(lookup.state(), plan.id());
         List<CatalogRecord> pieces = plan.pieces().stream().map(rows).toList();
         List<ReferenceBackup> references =
                 pieces.stream().map(row -> reference(lookup, plan, row)).toList();
         String order = plan.order();
-        Instant lapses = now.plus(GroupRestoreOrders.LIFE);
+        Instant lapses = now.plus(GroupRestoreOrderCrypto.LIFE);
         if (order != null) {
-            GroupRestoreOrders.Terms signed =
-                    GroupRestoreOrders.read(
+            GroupRestoreOrderCrypto.Terms signed =
+                    GroupRestoreOrderCrypto.read(
                             GroupOrder.parseFrom(Base64.getDecoder().decode(order)));
             require(
                     signed.job().equals(plan.id())
@@ -111,13 +112,13 @@ public final class GroupRestorePlanner {
             lapses = Collections.min(List.of(lapses, signed.end()));
         }
         List<Device> devices = devices(lookup, plan);
-        GroupRestoreJob job =
-                new GroupRestoreJob(
+        GroupRestoreRecord job =
+                new GroupRestoreRecord(
                         plan.id(),
-                        GroupRestoreJob.find(lookup.state(), plan.id())
-                                .map(GroupRestoreJob::version)
+                        GroupRestoreRecord.find(lookup.state(), plan.id())
+                                .map(GroupRestoreRecord::version)
                                 .orElse(StateCommand.NEW),
-                        new GroupRestoreJob.Terms(
+                        new GroupRestoreRecord.Terms(
                                 plan.referenceGroup(),
                                 plan.to(),
                                 by,
@@ -130,7 +131,7 @@ public final class GroupRestorePlanner {
                                 devices.size(),
                                 ChronoUnit.MICROS.between(Instant.EPOCH, now),
                                 ChronoUnit.MICROS.between(Instant.EPOCH, lapses)),
-                        new GroupRestoreJob.Progress(GroupState.PREPARED, 0, 0));
+                        new GroupRestoreRecord.Progress(GroupState.PREPARED, 0, 0));
         return Stream.concat(
                         Stream.of(job.write(GroupState.PREPARED)),
                         IntStream.range(0, job.pages())
@@ -145,7 +146,7 @@ public final class GroupRestorePlanner {
     }
 
     private static void requireRoom(ClusterState state, UUID id) {
-        if (GroupRestoreJob.all(state).stream()
+        if (GroupRestoreRecord.all(state).stream()
                         .filter(job -> !job.state().hasEnded() && !job.id().equals(id))
                         .count()
                 >= MOST_OPEN) {
@@ -155,7 +156,8 @@ public final class GroupRestorePlanner {
         }
     }
 
-    private static boolean hasRoots(GroupRestoreOrders.Terms signed, List<CatalogRecord> pieces) {
+    private static boolean hasRoots(
+            GroupRestoreOrderCrypto.Terms signed, List<CatalogRecord> pieces) {
         return signed.references().stream()
                 .map(reference -> WireCodec.chunkId(reference.getRoot()).toString())
                 .toList()
@@ -220,11 +222,11 @@ public final class GroupRestorePlanner {
         Map<UUID, String> pads = new HashMap<>();
         for (String key : plan.keys()) {
             ByteString bytes = ByteString.copyFrom(Base64.getDecoder().decode(key));
-            int count = (bytes.size() - ID_BYTES) / GroupRestoreOrders.PAD_BYTES;
+            int count = (bytes.size() - ID_BYTES) / GroupRestoreOrderCrypto.PAD_BYTES;
             require(
                     count >= 1
-                            && count <= GroupRestoreOrders.MOST_PADS
-                            && bytes.size() == ID_BYTES + count * GroupRestoreOrders.PAD_BYTES,
+                            && count <= GroupRestoreOrderCrypto.MOST_PADS
+                            && bytes.size() == ID_BYTES + count * GroupRestoreOrderCrypto.PAD_BYTES,
                     "a key has " + bytes.size() + " bytes");
             pads.put(
                     WireCodec.uuid(bytes.substring(0, ID_BYTES), "client id"),

@@ -2,16 +2,16 @@ package io.holdfast.node.jobs;
 
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.common.LogSanitizer;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
-import io.holdfast.node.jobs.GroupRestoreJob.Device;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.jobs.GroupRestoreRecord.Device;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -68,7 +68,7 @@ public final class GroupRestorer implements Runnable {
 
     private final ActiveSite site;
     private final DeviceConnection.Factory dial;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final Audit audit;
     private final InstantSource clock;
     private final Map<UUID, Pace> paces = new HashMap<>();
@@ -93,7 +93,7 @@ public final class GroupRestorer implements Runnable {
     GroupRestorer(
             ActiveSite site,
             DeviceConnection.Factory dial,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Audit audit,
             InstantSource clock) {
         this.site = site;
@@ -105,10 +105,10 @@ public final class GroupRestorer implements Runnable {
 
     /** Makes one for each leadership of a running node. */
     public static Supplier<Runnable> of(
-            ClusterLog log,
-            PeerClients peers,
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
             BooleanSupplier commands,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Audit audit,
             InstantSource clock) {
         ActiveSite site =
@@ -131,7 +131,7 @@ public final class GroupRestorer implements Runnable {
                     @Override
                     public SettingsPiece piece(UUID id) throws RemoteException {
                         StateQueries lookup = StateQueries.in(log.state());
-                        return DeviceSettingsJobs.fetch(
+                        return DeviceSettingsJobRunner.fetch(
                                 peers, lookup, peers.catalogRow(lookup, id));
                     }
                 };
@@ -142,7 +142,7 @@ public final class GroupRestorer implements Runnable {
     @Override
     public void run() {
         try {
-            for (GroupRestoreJob job : GroupRestoreJob.all(site.state()).reversed()) {
+            for (GroupRestoreRecord job : GroupRestoreRecord.all(site.state()).reversed()) {
                 if (!job.state().hasEnded() && mayWork()) {
                     advance(now(job));
                 }
@@ -160,11 +160,11 @@ public final class GroupRestorer implements Runnable {
         return site.commands() && site.state().draining().isEmpty();
     }
 
-    private GroupRestoreJob now(GroupRestoreJob job) {
-        return GroupRestoreJob.find(site.state(), job.id()).orElse(job);
+    private GroupRestoreRecord now(GroupRestoreRecord job) {
+        return GroupRestoreRecord.find(site.state(), job.id()).orElse(job);
     }
 
-    private void advance(GroupRestoreJob job) throws InterruptedException {
+    private void advance(GroupRestoreRecord job) throws InterruptedException {
         boolean lapsed = micros() > job.terms().lapsesMicros();
         Optional<String> revoked = job.revoked(site.state());
         if (revoked.isPresent()) {
@@ -179,7 +179,7 @@ public final class GroupRestorer implements Runnable {
             if (!paces.containsKey(job.id())) {
                 site.write(
                         job.write(
-                                new GroupRestoreJob.Progress(
+                                new GroupRestoreRecord.Progress(
                                         GroupState.RUNNING, job.course().leaders() + 1, 0)));
                 Instant now = clock.instant();
                 paces.put(
@@ -194,7 +194,7 @@ public final class GroupRestorer implements Runnable {
         }
     }
 
-    private void passIfDue(GroupRestoreJob job, Pace pace) throws InterruptedException {
+    private void passIfDue(GroupRestoreRecord job, Pace pace) throws InterruptedException {
         if (clock.instant().isBefore(pace.next())) {
             return;
         }
@@ -220,7 +220,7 @@ public final class GroupRestorer implements Runnable {
     private record Visited(int place, Device device) {}
 
     /** Tries each open device, unless the job is stopped meanwhile. @return whether it has tried all */
-    private boolean pass(GroupRestoreJob job, List<Device> devices) throws InterruptedException {
+    private boolean pass(GroupRestoreRecord job, List<Device> devices) throws InterruptedException {
         DeviceRestoreSteps visits =
                 new DeviceRestoreSteps(
                         job,
@@ -262,7 +262,7 @@ public final class GroupRestorer implements Runnable {
                     underWay--;
                     Visited visited = next.get();
                     devices.set(visited.place(), visited.device());
-                    changed.set(visited.place() / GroupRestoreJob.PAGE);
+                    changed.set(visited.place() / GroupRestoreRecord.PAGE);
                 }
                 if (System.nanoTime() - written >= WRITE_NANOS) {
                     write(job, devices, changed);
@@ -283,7 +283,7 @@ public final class GroupRestorer implements Runnable {
     }
 
     /** Whether the job's resource is as it was: the only change that others make is to cancel it. */
-    private boolean goesOn(GroupRestoreJob job) {
+    private boolean goesOn(GroupRestoreRecord job) {
         return mayWork()
                 && job.state() == GroupState.RUNNING
                 && site.state()
@@ -301,11 +301,11 @@ public final class GroupRestorer implements Runnable {
                     "The backup of "
                             + reference.client()
                             + " cannot be read: "
-                            + AgentReportLimits.line(e.getMessage()));
+                            + AgentReportTruncator.line(e.getMessage()));
         }
     }
 
-    private void write(GroupRestoreJob job, List<Device> devices, BitSet pages) {
+    private void write(GroupRestoreRecord job, List<Device> devices, BitSet pages) {
         pages.stream().forEach(page -> site.write(job.writePage(page, devices)));
         pages.clear();
     }
@@ -315,7 +315,7 @@ public final class GroupRestorer implements Runnable {
      *
      * @param untried what is said of a device whose turn never came
      */
-    private void end(GroupRestoreJob job, String untried) {
+    private void end(GroupRestoreRecord job, String untried) {
         if (!job.isWhole(site.state())) {
             job.removal(site.state()).forEach(site::write);
             return;
@@ -330,7 +330,7 @@ public final class GroupRestorer implements Runnable {
         BitSet changed = new BitSet();
         IntStream.range(0, devices.size())
                 .filter(place -> !devices.get(place).equals(before.get(place)))
-                .forEach(place -> changed.set(place / GroupRestoreJob.PAGE));
+                .forEach(place -> changed.set(place / GroupRestoreRecord.PAGE));
         write(job, devices, changed);
         GroupState state =
                 job.state() != GroupState.RUNNING
@@ -339,10 +339,11 @@ public final class GroupRestorer implements Runnable {
                                 ? GroupState.COMPLETE
                                 : GroupState.INCOMPLETE;
         site.write(
-                job.write(new GroupRestoreJob.Progress(state, job.course().leaders(), micros())));
+                job.write(
+                        new GroupRestoreRecord.Progress(state, job.course().leaders(), micros())));
         paces.remove(job.id());
         tell(now(job).view(site.state(), false));
-        GroupRestoreJob.all(site.state()).stream()
+        GroupRestoreRecord.all(site.state()).stream()
                 .filter(old ->
                         old.state().hasEnded() && old.terms().dryRun() == job.terms().dryRun())
                 .skip(KEPT)

@@ -7,11 +7,11 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -53,17 +53,17 @@ final class JobFinalizer {
     private static final Logger LOG = LoggerFactory.getLogger(JobFinalizer.class);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
     private final JobProgressTracker journal;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final Duration lostAfter;
 
     JobFinalizer(
-            ClusterLog log,
-            PeerClients peers,
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
             JobProgressTracker journal,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Duration lostAfter) {
         this.lostAfter = lostAfter;
         this.log = log;
@@ -95,7 +95,7 @@ final class JobFinalizer {
                         totals.getBytesNew(),
                         totals.getBytesStored(),
                         outcome.getWarnings(),
-                        AgentReportLimits.count(outcome.getAsideMillis()));
+                        AgentReportTruncator.count(outcome.getAsideMillis()));
         if (!state.isComplete() || !job.kind().equals("backup")) {
             commit(
                     new StateCommand.JobEnded(
@@ -113,7 +113,7 @@ final class JobFinalizer {
             try {
                 piece = stored(job, outcome);
             } catch (FalseReport e) {
-                alarms.raise(subject(job), SecurityAlarms.FALSE_REPORT, e.getMessage());
+                alarms.raise(subject(job), SecurityAlarmSink.FALSE_REPORT, e.getMessage());
                 refuse(job, e.getMessage());
                 acknowledge(job);
                 return;
@@ -305,7 +305,8 @@ final class JobFinalizer {
         Stream<Endpoint> others =
                 moved
                         ? Stream.of(Site.LOCAL, Site.DR)
-                                .flatMap(s -> PeerClients.storageAt(lookup, location, s).stream())
+                                .flatMap(
+                                        s -> NodeRpcClients.storageAt(lookup, location, s).stream())
                         : Stream.empty();
         return Stream.concat(Stream.of(now), others).distinct().toList();
     }
@@ -329,7 +330,7 @@ final class JobFinalizer {
                         + " as complete, and names backup "
                         + record.piece()
                         + " of client "
-                        + AgentReportLimits.line(record.clientName()));
+                        + AgentReportTruncator.line(record.clientName()));
     }
 
     /** Writes the row, in one transaction with its outbox entry; tries again for a while, and says so. */
@@ -423,7 +424,7 @@ final class JobFinalizer {
      * @return what the job has sent, as its storage has counted it; empty when that does not say
      */
     private Optional<Long> endTicket(JobRecord job) {
-        if (DeviceSettingsJobs.isOf(job)) {
+        if (DeviceSettingsJobRunner.isOf(job)) {
             return Optional.empty(); // a device has none
         }
         Job.Pair pair = job.job().pairs().getFirst();
@@ -474,7 +475,7 @@ final class JobFinalizer {
     }
 
     private StateCommand.JobEnded kept(StateCommand.JobEnded ended) {
-        if (ended.message().length() <= AgentReportLimits.MAX_LINE_CHARS
+        if (ended.message().length() <= AgentReportTruncator.MAX_LINE_CHARS
                 || log.state()
                         .job(ended.job())
                         .filter(job -> AgentReportQuota.isUsedUp(log.state(), job.client()))
@@ -488,7 +489,7 @@ final class JobFinalizer {
                 ended.row(),
                 ended.pieceHeader(),
                 ended.totals(),
-                AgentReportLimits.line(ended.message()),
+                AgentReportTruncator.line(ended.message()),
                 ended.stored());
     }
 

@@ -13,7 +13,7 @@ import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.ClientOwnership;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -571,7 +571,7 @@ public final class JobPlanner {
                                 "Create the client again under the same id"));
     }
 
-    /** What the agent of a backup may do with the storage: all but for whom it is signed ({@link PeerClients}). */
+    /** What the agent of a backup may do with the storage: all but for whom it is signed ({@link NodeRpcClients}). */
     static TicketBody.Builder backupTicket(StateQueries lookup, JobRecord job) {
         Client client = clientOf(lookup, job);
         CatalogRecord row = row(lookup, job, 0, Map.of());
@@ -593,7 +593,7 @@ public final class JobPlanner {
                         ClientUploadQuota.of(lookup, client, job.openedMicros())
                                 .map(quota -> quota.left(client.view().name()))
                                 .orElse(MAX_JOB_BYTES + 4 * newest)) // bounded numbers: see
-                // AgentReportLimits
+                // AgentReportTruncator
                 .setPiece(WireCodec.bytes(row.piece()))
                 .setFields(fields(row));
     }

@@ -11,11 +11,11 @@ import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.catalog.CatalogRow;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -68,12 +68,12 @@ public final class JobRunner implements AutoCloseable {
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
     private final JobProgressTracker journal;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final JobFinalizer ends;
-    private final DeviceSettingsJobs settings;
+    private final DeviceSettingsJobRunner settings;
     private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
 
     /** Left to the next leader. */
@@ -145,15 +145,18 @@ public final class JobRunner implements AutoCloseable {
 
     /** @param alarms receives alarms about false reports from agents */
     public JobRunner(
-            ClusterLog log, PeerClients peers, JobProgressTracker journal, SecurityAlarms alarms) {
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
+            JobProgressTracker journal,
+            SecurityAlarmSink alarms) {
         this(log, peers, journal, alarms, JobFinalizer.LOST_AFTER, () -> AGENT_LOST_AFTER);
     }
 
     JobRunner(
-            ClusterLog log,
-            PeerClients peers,
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
             JobProgressTracker journal,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Duration lostAfter,
             Supplier<Duration> overtakenAfter) {
         this.overtakenAfter = overtakenAfter;
@@ -162,7 +165,7 @@ public final class JobRunner implements AutoCloseable {
         this.journal = journal;
         this.alarms = alarms;
         this.ends = new JobFinalizer(log, peers, journal, alarms, lostAfter);
-        this.settings = new DeviceSettingsJobs(peers, journal, alarms);
+        this.settings = new DeviceSettingsJobRunner(peers, journal, alarms);
     }
 
     /** Called when this node becomes the active site's leader: takes over every open job. */
@@ -233,7 +236,7 @@ public final class JobRunner implements AutoCloseable {
                                     .setReason(reason)
                                     .build());
         } catch (StatusRuntimeException e) {
-            throw AgentReportLimits.refusal(e);
+            throw AgentReportTruncator.refusal(e);
         }
     }
 
@@ -402,7 +405,7 @@ public final class JobRunner implements AutoCloseable {
                 Thread.sleep(RETRY_PAUSE);
             } catch (RemoteException e) {
                 long silent = System.nanoTime() - follower.silentSince;
-                Optional<String> notConnected = AgentReportLimits.connectFailure(e);
+                Optional<String> notConnected = AgentReportTruncator.connectFailure(e);
                 boolean unreached = !follower.hasBegun && notConnected.isPresent();
                 if (silent
                         > (unreached && follower.failsFast
@@ -440,7 +443,7 @@ public final class JobRunner implements AutoCloseable {
         Context before = follower.preparing.attach();
         try {
             preparation.prepare(job, line -> journal.line(job.id(), line));
-            DomainMoveDelivery.before(job, StateQueries.in(log.state()), peers);
+            DedupDomainMoveSender.before(job, StateQueries.in(log.state()), peers);
         } catch (ApiException | RemoteException e) {
             if (!follower.patience.wasAsked()) {
                 throw e;
@@ -492,7 +495,7 @@ public final class JobRunner implements AutoCloseable {
                                             .setContext(peers.context())
                                             .build());
         } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentReportLimits.refusal(e);
+            RemoteException remote = AgentReportTruncator.refusal(e);
             if (!(remote instanceof RemoteException.Refused)) {
                 throw remote;
             }
@@ -525,7 +528,7 @@ public final class JobRunner implements AutoCloseable {
         String message =
                 "The agent follows a failover that no node of the cluster knows of: "
                         + e.getMessage();
-        alarms.raise(ends.subject(job), SecurityAlarms.FOREIGN_EPOCH, message);
+        alarms.raise(ends.subject(job), SecurityAlarmSink.FOREIGN_EPOCH, message);
         ends.refuse(job, message + ". Check that machine, then reinstall its agent");
     }
 
@@ -548,7 +551,7 @@ public final class JobRunner implements AutoCloseable {
         }
         String message =
                 "The agent keeps reporting that a switchover stopped its backup, but there is none";
-        alarms.raise(ends.subject(job), SecurityAlarms.FALSE_REPORT, message);
+        alarms.raise(ends.subject(job), SecurityAlarmSink.FALSE_REPORT, message);
         return said.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
@@ -575,7 +578,7 @@ public final class JobRunner implements AutoCloseable {
     private Outcome order(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
         StateQueries lookup = StateQueries.in(log.state());
-        if (DeviceSettingsJobs.isOf(job)) {
+        if (DeviceSettingsJobRunner.isOf(job)) {
             return settings.run(lookup, job);
         }
         JobOrder order = orderOf(lookup, job);
@@ -598,10 +601,10 @@ public final class JobRunner implements AutoCloseable {
                 switch (event.getEventCase()) {
                     case PROGRESS ->
                             journal.progress(
-                                    job.id(), AgentReportLimits.brief(event.getProgress()));
-                    case LOG -> journal.line(job.id(), AgentReportLimits.brief(event.getLog()));
+                                    job.id(), AgentReportTruncator.brief(event.getProgress()));
+                    case LOG -> journal.line(job.id(), AgentReportTruncator.brief(event.getLog()));
                     case OUTCOME -> {
-                        Outcome outcome = AgentReportLimits.brief(event.getOutcome());
+                        Outcome outcome = AgentReportTruncator.brief(event.getOutcome());
                         journal.progress(job.id(), outcome.getTotals());
                         return outcome;
                     }
@@ -617,7 +620,7 @@ public final class JobRunner implements AutoCloseable {
                             + " without outcome",
                     null);
         } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentReportLimits.refusal(e);
+            RemoteException remote = AgentReportTruncator.refusal(e);
             if (remote instanceof RemoteException.Refused refused && refused.stale()) {
                 throw new HigherEpoch(refused);
             }

@@ -320,7 +320,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
         return without.stream()
                 .map(source ->
                         "The backup lacks "
-                                + quoted(AgentReportLimits.line(source))
+                                + quoted(AgentReportTruncator.line(source))
                                 + ", or most of it; "
                                 + backup.flatMap(b -> whole(state, b.client(), source))
                                         .map(j ->
@@ -389,13 +389,13 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
             }
             case UNMOUNTED ->
                     "A disk was mounted at "
-                            + quoted(AgentReportLimits.line(source))
+                            + quoted(AgentReportTruncator.line(source))
                             + " at the last good backup, and none is now: its files are not in this backup."
                             + " Earlier good backups are kept. Mount it; if this is intended, accept it with: "
                             + again;
             case HALF_RESTORED ->
                     "A restore into "
-                            + quoted(AgentReportLimits.line(source))
+                            + quoted(AgentReportTruncator.line(source))
                             + " was interrupted, or still running: this backup has what it had"
                             + " written so far. Earlier good backups are kept. Repeat the restore,"
                             + " or remove what it left there, whose names begin with .holdfast-";

@@ -289,7 +289,7 @@ final class NamedSourcePlanner {
                         "This has %s of %s. To load the dump: %s"
                                 .formatted(
                                         leftOut ? "nothing" : "only the dump's files",
-                                        AgentReportLimits.line(String.join(", ", dumps)),
+                                        AgentReportTruncator.line(String.join(", ", dumps)),
                                         command(row, first)));
     }
 

@@ -4,7 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
-import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateList;
@@ -86,7 +86,7 @@ public record RpoCompliance(
         private record Question(String source, boolean atBothSites) {}
 
         /** For as long as a record has this very list of a client's jobs: the scheduler asks each second. */
-        private static final DerivedValues.Key<History> READ = new DerivedValues.Key<>();
+        private static final DerivedValueCache.Key<History> READ = new DerivedValueCache.Key<>();
 
         static History of(StateList<JobRecord> jobs, Question question, long nowMicros) {
             if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {

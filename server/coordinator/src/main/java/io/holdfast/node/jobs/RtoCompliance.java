@@ -4,7 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobTotals;
 import java.time.Duration;
@@ -26,7 +26,8 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
     private static final int LEAST_PART = 10;
 
     /** What the jobs of a record tell, for as long as a record has this very list of them. */
-    private static final DerivedValues.Key<Map<UUID, Measured>> TOLD = new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<Map<UUID, Measured>> TOLD =
+            new DerivedValueCache.Key<>();
 
     /**
      * What a restore tells.

@@ -4,9 +4,9 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.agent.packages.AttestedStatement;
 import io.holdfast.agent.packages.MethodRollout;
-import io.holdfast.agent.packages.PackageFolder;
+import io.holdfast.agent.packages.PackageFileStore;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.Method;
 import io.holdfast.agent.proto.v1.PushReply;
@@ -16,7 +16,7 @@ import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.standard.Release;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
@@ -69,7 +69,7 @@ final class MethodPusher {
     private final String client;
     private final MethodStatements statements;
     private final MethodRollout rollout;
-    private final PackageReplica packages;
+    private final MethodPackageMirror packages;
     private final BooleanSupplier wanted;
     private final List<String> steps = new ArrayList<>();
     private final List<String> refused = new ArrayList<>();
@@ -81,7 +81,7 @@ final class MethodPusher {
             UUID client,
             String method,
             MethodStatements statements,
-            PackageReplica packages,
+            MethodPackageMirror packages,
             BooleanSupplier wanted) {
         this.wanted = wanted;
         this.agent = agent;
@@ -101,7 +101,7 @@ final class MethodPusher {
             if (!wanted.getAsBoolean()) {
                 return result(Optional.of(STOPPED), true);
             }
-            RemoteException said = AgentReportLimits.refusal(e);
+            RemoteException said = AgentReportTruncator.refusal(e);
             return result(
                     Optional.of(refusal().orElse(String.valueOf(said.getMessage()))),
                     !(said instanceof RemoteException.Refused no)
@@ -122,7 +122,7 @@ final class MethodPusher {
         return refused.stream()
                 .filter(why -> subjects.stream().anyMatch(s -> why.contains(" " + s + ":")))
                 .findFirst()
-                .map(AgentReportLimits::quoted);
+                .map(AgentReportTruncator::quoted);
     }
 
     private Optional<String> version() {
@@ -153,16 +153,16 @@ final class MethodPusher {
         has = agent.query(question());
         if (!has.getPlatform().isEmpty()
                 && !has.getStatementsDigest().equals(statements.digest())) {
-            for (List<AttestedStatement> some :
-                    Lists.partition(statements.all(), AttestedStatement.STATEMENTS_AT_ONCE)) {
+            for (List<SignedAdminStatement> some :
+                    Lists.partition(statements.all(), SignedAdminStatement.STATEMENTS_AT_ONCE)) {
                 has =
                         agent.query(
                                 question()
                                         .addAllStatements(
-                                                Lists.transform(some, AttestedStatement::wire)));
+                                                Lists.transform(some, SignedAdminStatement::wire)));
                 has.getRefusedList().stream()
                         .limit(some.size())
-                        .map(AgentReportLimits::line)
+                        .map(AgentReportTruncator::line)
                         .forEach(refused::add);
             }
         }
@@ -239,7 +239,8 @@ final class MethodPusher {
             return result(Optional.empty(), false);
         }
         if (!has.getFailure().isEmpty()) {
-            return failed(title + " did not start. " + AgentReportLimits.quoted(has.getFailure()));
+            return failed(
+                    title + " did not start. " + AgentReportTruncator.quoted(has.getFailure()));
         }
         return has.getWaiting().isEmpty()
                 ? failed("Its agent has acknowledged " + title + ", and does not use it")
@@ -248,7 +249,7 @@ final class MethodPusher {
 
     private PushReply send(MethodRollout.Item item, Path file) throws IOException {
         PushReply reply = PushReply.getDefaultInstance();
-        long parts = Math.ceilDiv(item.bytes(), PackageFolder.PART_BYTES);
+        long parts = Math.ceilDiv(item.bytes(), PackageFileStore.PART_BYTES);
         try {
             for (long left = parts + 2; left > 0 && !reply.getAcknowledged(); left--) {
                 requireWanted();
@@ -264,7 +265,7 @@ final class MethodPusher {
                                         .setOffset(offset)
                                         .setArchive(
                                                 ByteString.copyFrom(
-                                                        PackageFolder.part(file, offset))));
+                                                        PackageFileStore.part(file, offset))));
             }
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {

@@ -1,9 +1,9 @@
 package io.holdfast.node.methods;
 
-import io.holdfast.agent.packages.AttestedStatement;
 import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
@@ -19,29 +19,30 @@ import java.util.stream.Stream;
  * @param digest as an agent has it that knows just these
  */
 record MethodStatements(
-        List<AttestedStatement> all, Map<String, MethodRollout> rollouts, String digest) {
-    private static final DerivedValues.Key<AttestedStatement> READ = new DerivedValues.Key<>();
+        List<SignedAdminStatement> all, Map<String, MethodRollout> rollouts, String digest) {
+    private static final DerivedValueCache.Key<SignedAdminStatement> READ =
+            new DerivedValueCache.Key<>();
 
     static MethodStatements in(ClusterState state) {
-        List<AttestedStatement> all =
+        List<SignedAdminStatement> all =
                 Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
                         .flatMap(type -> state.resources(type).stream())
                         .flatMap(stored -> read(stored).stream())
                         .toList();
         Map<String, MethodRollout> rollouts = new TreeMap<>();
-        for (AttestedStatement one : all) {
+        for (SignedAdminStatement one : all) {
             if (one.statement() instanceof MethodRollout rollout) {
                 rollouts.put(rollout.name(), rollout);
             }
         }
-        return new MethodStatements(all, rollouts, AttestedStatement.digest(all));
+        return new MethodStatements(all, rollouts, SignedAdminStatement.digest(all));
     }
 
     /** One that a later release has written must not stop the jobs. */
-    private static Optional<AttestedStatement> read(VersionedResource stored) {
+    private static Optional<SignedAdminStatement> read(VersionedResource stored) {
         try {
             return Optional.of(
-                    stored.derived().get(READ, () -> AttestedStatement.of(stored.resource())));
+                    stored.derived().get(READ, () -> SignedAdminStatement.of(stored.resource())));
         } catch (FormatException e) {
             return Optional.empty();
         }

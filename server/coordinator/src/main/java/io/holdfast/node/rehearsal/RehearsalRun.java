@@ -14,7 +14,7 @@ import io.holdfast.catalog.CatalogException;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.common.LogSanitizer;
-import io.holdfast.modeswitch.SiteConfig;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
@@ -22,11 +22,11 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RehearsalCoverage;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StepView;
-import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
@@ -75,7 +75,7 @@ final class RehearsalRun {
 
     private final UUID id;
     private final String node;
-    private final SiteConfig config;
+    private final SiteStateMachineConfig config;
     private final int pieces;
     private final long startMicros;
     private final long startNanos = System.nanoTime();
@@ -95,7 +95,8 @@ final class RehearsalRun {
     private @Nullable Long firstByte;
     private @Nullable Long allSamples;
 
-    RehearsalRun(UUID id, String node, SiteConfig config, int pieces, long startMicros) {
+    RehearsalRun(
+            UUID id, String node, SiteStateMachineConfig config, int pieces, long startMicros) {
         this.id = id;
         this.node = node;
         this.config = config;
@@ -261,7 +262,7 @@ final class RehearsalRun {
             boolean critical = client.view().critical();
             Optional<String> suspended = StateQueries.suspension(client.view(), config.site());
             List<IdentifierView> identifiers =
-                    ApiViews.identifiers(lookup, client).stream().map(lookup::view).toList();
+                    ApiViewFactory.identifiers(lookup, client).stream().map(lookup::view).toList();
             String refused =
                     identifiers.stream()
                             .map(IdentifierView::refusal)
@@ -401,9 +402,9 @@ final class RehearsalRun {
                 if (e.code() != ErrorDetail.Code.FULL && e.code() != ErrorDetail.Code.REFUSED) {
                     return broken(row, holder, String.valueOf(e.getMessage()));
                 }
-                why = AgentReportLimits.line(e.getMessage());
+                why = AgentReportTruncator.line(e.getMessage());
             } catch (RemoteException e) {
-                why = AgentReportLimits.line(e.getMessage());
+                why = AgentReportTruncator.line(e.getMessage());
             } catch (ApiException e) {
                 why = e.getMessage();
             }
@@ -481,7 +482,7 @@ final class RehearsalRun {
                                 + " s, and is not asked again",
                         e);
             }
-            throw AgentReportLimits.refusal(e);
+            throw AgentReportTruncator.refusal(e);
         }
         long took = sinceCommand() - atOrder;
         if (firstByte == null) {
@@ -498,7 +499,7 @@ final class RehearsalRun {
                         "A database of client "
                                 + holder.view().name()
                                 + ": "
-                                + AgentReportLimits.quoted(said));
+                                + AgentReportTruncator.quoted(said));
             }
             if (databases.size() < Math.max(1, MAX_DATABASES / pieces)) {
                 databases.add(
@@ -512,18 +513,18 @@ final class RehearsalRun {
                 row.record().dataPiece(),
                 "RESTORED",
                 holder.view().name(),
-                AgentReportLimits.count(reply.getFiles()),
-                AgentReportLimits.count(reply.getBytes()),
-                AgentReportLimits.count(reply.getChunks()),
+                AgentReportTruncator.count(reply.getFiles()),
+                AgentReportTruncator.count(reply.getBytes()),
+                AgentReportTruncator.count(reply.getChunks()),
                 Math.clamp(reply.getMillis(), 0, took),
-                found(row, wrong.stream().map(AgentReportLimits::quoted).toList()),
+                found(row, wrong.stream().map(AgentReportTruncator::quoted).toList()),
                 databases);
     }
 
     /** Adds what is wrong with a sample to the problems; returns what its own part of the report says. */
     private List<String> found(CatalogRow row, List<String> wrong) {
         int most = Math.clamp(MAX_ALL_PROBLEMS / Math.max(1, pieces), 1, MAX_SAMPLE_PROBLEMS);
-        List<String> kept = wrong.stream().limit(most).map(AgentReportLimits::line).toList();
+        List<String> kept = wrong.stream().limit(most).map(AgentReportTruncator::line).toList();
         kept.forEach(p ->
                 problem(
                         "Backup "

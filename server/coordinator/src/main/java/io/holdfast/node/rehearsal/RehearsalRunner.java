@@ -5,8 +5,8 @@ import io.holdfast.catalog.CatalogException;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
-import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.RehearsalText;
@@ -15,9 +15,9 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.site.SiteController;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.standard.RehearsalResource;
@@ -57,10 +57,10 @@ public final class RehearsalRunner implements AutoCloseable {
     private final NodeConfig config;
     private final RaftHost raft;
     private final RaftSettings settings;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final EpochGuard guard;
-    private final SiteController site;
-    private final SiteConfig machine;
+    private final SiteStateMachineDriver site;
+    private final SiteStateMachineConfig machine;
     private final Optional<ChunkStore> store;
     private final Optional<CatalogDatabase> catalog;
     private final InstantSource clock;
@@ -75,10 +75,10 @@ public final class RehearsalRunner implements AutoCloseable {
             NodeConfig config,
             RaftHost raft,
             RaftSettings settings,
-            ClusterLog log,
+            RaftClusterStateStore log,
             EpochGuard guard,
-            SiteController site,
-            SiteConfig machine,
+            SiteStateMachineDriver site,
+            SiteStateMachineConfig machine,
             Optional<ChunkStore> store,
             Optional<CatalogDatabase> catalog,
             InstantSource clock,
@@ -224,7 +224,7 @@ public final class RehearsalRunner implements AutoCloseable {
                                     random))) {
                 opened(sandbox);
                 run.play(sandbox, catalog.orElseThrow());
-                BareMetalRecoveryCheck.play(config, sandbox, run);
+                NodeRecoveryCheck.play(config, sandbox, run);
             }
             run.step("sandbox removed", "");
         } catch (InterruptedException e) {

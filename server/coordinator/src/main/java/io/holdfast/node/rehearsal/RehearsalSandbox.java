@@ -6,12 +6,12 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ReadOnlyStoreView;
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.node.site.LogTailFile;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -122,7 +122,8 @@ final class RehearsalSandbox implements AutoCloseable {
                     own(
                             RaftHost.start(
                                     of.node(),
-                                    StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                                    RaftStorageIncarnation.readOrCreate(
+                                            raftFolder, UUID::randomUUID),
                                     raftFolder,
                                     Endpoint.of(of.host(), freePort(of.host(), of.random())),
                                     of.tls(),
@@ -140,7 +141,9 @@ final class RehearsalSandbox implements AutoCloseable {
             GrpcServerHost storage =
                     own(
                             GrpcServerHost.builder(of.tls())
-                                    .listen(new InetSocketAddress(BindAddress.host(of.host()), 0))
+                                    .listen(
+                                            new InetSocketAddress(
+                                                    BindAddressChooser.host(of.host()), 0))
                                     .service(service, Set.of(PeerIdentity.AGENT))
                                     .start());
             storagePort = storage.port();
@@ -162,7 +165,7 @@ final class RehearsalSandbox implements AutoCloseable {
         for (int i = 0; i < TRIES; i++) {
             int port = FIRST_PORT + random.nextInt(PORTS);
             try (ServerSocket probe = new ServerSocket()) {
-                probe.bind(new InetSocketAddress(BindAddress.host(host), port));
+                probe.bind(new InetSocketAddress(BindAddressChooser.host(host), port));
                 return port;
             } catch (IOException taken) {
                 last = taken;

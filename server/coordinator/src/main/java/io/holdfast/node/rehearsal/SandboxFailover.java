@@ -1,18 +1,18 @@
 package io.holdfast.node.rehearsal;
 
 import io.holdfast.modeswitch.EpochChangeKind;
-import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEffect;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.modeswitch.SiteStateMachine;
-import io.holdfast.modeswitch.SiteTransition;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
+import io.holdfast.modeswitch.SiteStepResult;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.site.SiteSwitchSteps;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.raft.CommittedWrite;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
@@ -69,13 +69,14 @@ final class SandboxFailover {
      * @param config production's, for its times
      * @param steps told what was done, and what came out of it
      */
-    SandboxFailover(Environment sandbox, SiteConfig config, BiConsumer<String, String> steps) {
+    SandboxFailover(
+            Environment sandbox, SiteStateMachineConfig config, BiConsumer<String, String> steps) {
         this.sandbox = sandbox;
         this.site = config.site();
         this.steps = steps;
         this.state =
                 SiteState.booting(
-                        new SiteConfig(
+                        new SiteStateMachineConfig(
                                 config.site(),
                                 config.self(),
                                 Set.of(config.self()),
@@ -105,7 +106,7 @@ final class SandboxFailover {
             if (!broken.isEmpty()) {
                 throw new IOException("The sandbox's Raft server ended: " + broken);
             }
-            SiteTransition decision = SiteStateMachine.step(state, events.remove());
+            SiteStepResult decision = SiteStateMachine.step(state, events.remove());
             state = decision.state();
             for (SiteEffect effect : decision.effects()) {
                 perform(effect);
@@ -182,7 +183,7 @@ final class SandboxFailover {
                         sandbox.raft(), sandbox.tail(), lineage, epoch, kind, REASON, REASON, 0);
         steps.accept("epoch change", epoch + " committed in the sandbox's lineage");
         Map<UUID, String> suspended = new TreeMap<>();
-        ApiViews.suspended(StateQueries.in(seeded), site)
+        ApiViewFactory.suspended(StateQueries.in(seeded), site)
                 .forEach(s -> suspended.put(s.client(), s.reason()));
         var _ =
                 RaftHost.await(

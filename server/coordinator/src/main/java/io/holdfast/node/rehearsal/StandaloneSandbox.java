@@ -1,9 +1,9 @@
 package io.holdfast.node.rehearsal;
 
-import io.holdfast.modeswitch.SiteConfig;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.StateCommand;
@@ -52,11 +52,11 @@ public final class StandaloneSandbox {
                 before.mbr().orElseThrow().nodes(promise.site().peer()).stream()
                         .map(NodeAddress::id)
                         .collect(Collectors.toSet());
-        long patience = SiteConfig.ATTEMPT_MILLIS;
+        long patience = SiteStateMachineConfig.ATTEMPT_MILLIS;
         try (RaftHost raft =
                 RaftHost.start(
                         node,
-                        StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                        RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
                         raftFolder,
                         Endpoint.of(HOST, RehearsalSandbox.freePort(HOST, random)),
                         tls,
@@ -72,7 +72,7 @@ public final class StandaloneSandbox {
                                     EpochGuard.create(folder.resolve("promise"), promise),
                                     raft,
                                     () -> String.valueOf(broken.get())),
-                            new SiteConfig(
+                            new SiteStateMachineConfig(
                                     promise.site(),
                                     node,
                                     Set.of(node),

@@ -10,8 +10,8 @@ import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.OutageTracker;
 import io.holdfast.node.stores.StoreGcClients;
@@ -60,7 +60,7 @@ public final class GcCoordinator {
 
     private static final Duration ACKNOWLEDGED = Duration.ofSeconds(5);
 
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final PeerMonitor watch;
     private final RetentionService retention;
     private final TombstoneWriter tombstones;
@@ -70,7 +70,7 @@ public final class GcCoordinator {
     private final ClockJumpDetector guard;
     private final Duration every;
     private final GcPreconditions standings;
-    private final GcReport report;
+    private final GcReporter report;
     private final Map<UUID, Long> absentSince = new HashMap<>();
     private final OutageTracker outages = new OutageTracker("storage");
     private long lastRetention;
@@ -82,9 +82,9 @@ public final class GcCoordinator {
     public GcCoordinator(
             String self,
             Site site,
-            ClusterLog log,
+            RaftClusterStateStore log,
             PeerMonitor watch,
-            PeerClients peers,
+            NodeRpcClients peers,
             Predicate<JobRecord> shown,
             Duration every,
             Duration delay,
@@ -108,7 +108,7 @@ public final class GcCoordinator {
         this.site = site;
         this.every = every;
         this.standings = new GcPreconditions(site, watch, collectors, delay);
-        this.report = new GcReport(log, peers, tombstones, collectors, standings);
+        this.report = new GcReporter(log, peers, tombstones, collectors, standings);
     }
 
     public RetentionService lifetimes() {
@@ -268,7 +268,7 @@ public final class GcCoordinator {
             List<Optional<Endpoint>> stores =
                     some.stream()
                             .map(r -> Identifier.parse(r.record().location()))
-                            .map(location -> PeerClients.storageAt(lookup, location, at))
+                            .map(location -> NodeRpcClients.storageAt(lookup, location, at))
                             .toList();
             List<Response> seen = look(some.stream().map(CatalogRow::header).toList());
             for (Endpoint name : stores.stream().flatMap(Optional::stream).distinct().toList()) {

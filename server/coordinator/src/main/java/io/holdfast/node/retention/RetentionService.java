@@ -12,8 +12,8 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.state.CatalogResponses;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
@@ -57,8 +57,8 @@ import org.slf4j.LoggerFactory;
 public final class RetentionService {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionService.class);
 
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
 
     private final Predicate<JobRecord> shown;
     private final Duration delay;
@@ -73,8 +73,8 @@ public final class RetentionService {
      * @param notice the same for what retention ends
      */
     RetentionService(
-            ClusterLog log,
-            PeerClients peers,
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
             Predicate<JobRecord> shown,
             Duration delay,
             Duration notice,
@@ -197,7 +197,7 @@ public final class RetentionService {
                             changed.computeIfAbsent(row.record().client(), lookup::ruledMicros);
                     return new Decisions(
                             row,
-                            PostRecoveryPause.waiting(lookup.state(), delay, nowMicros, v)
+                            PostRecoveryExpiryPause.waiting(lookup.state(), delay, nowMicros, v)
                                     .orElseGet(() -> waiting(row.record(), v, since, nowMicros)));
                 })
                 .toList();
@@ -299,7 +299,7 @@ public final class RetentionService {
         Map<String, List<StateCommand.Expiring>> pieces = new TreeMap<>();
         for (PendingExpiry ending : state.endings()) {
             if (UndeletePeriod.isOne(ending)
-                    || Math.max(ending.dueMicros(), PostRecoveryPause.until(state, delay))
+                    || Math.max(ending.dueMicros(), PostRecoveryExpiryPause.until(state, delay))
                             > nowMicros) {
                 continue;
             }
@@ -312,12 +312,12 @@ public final class RetentionService {
             }
         }
         pieces.forEach((who, all) ->
-                submit(OrphanPieces.stillToEnd(log, peers, all), who, Optional.empty()));
+                submit(OrphanPieceFinder.stillToEnd(log, peers, all), who, Optional.empty()));
     }
 
     /** Proposes the expiry of what retention lets go. @return how many expired, at one site or both */
     int expireDue(long nowMicros, boolean clockTrusted, Stores stores) throws InterruptedException {
-        OrphanCatalogRows.adoptPassive(log, peers);
+        OrphanCatalogRowAdopter.adoptPassive(log, peers);
         int count = 0;
         // A piece that is not seen displaces none: without a silent catalog, retention keeps more.
         var parts = CatalogResponses.piecesInParts(peers, StateQueries.in(log.state()), 20_000);
@@ -332,7 +332,7 @@ public final class RetentionService {
             throws InterruptedException {
         StateQueries lookup = StateQueries.in(log.state());
         Map<Optional<Site>, List<StateCommand.Expiring>> due = new HashMap<>();
-        OrphanCatalogRows.adopt(log, peers, seen);
+        OrphanCatalogRowAdopter.adopt(log, peers, seen);
         List<UUID> kept = new ArrayList<>();
         for (Decisions one : rule(lookup, seen, nowMicros, clockTrusted, stores)) {
             if (!one.verdict().keeps().isEmpty()) {
@@ -482,13 +482,15 @@ public final class RetentionService {
         }
         String client = request.unlistedOf();
         if (client != null) {
-            OrphanPieces.Found found = OrphanPieces.find(peers, lookup, lookup.client(client).id());
+            OrphanPieceFinder.Found found =
+                    OrphanPieceFinder.find(peers, lookup, lookup.client(client).id());
             ClusterState state = log.state();
             Stream.concat(
-                            OrphanPieces.toEnd(
+                            OrphanPieceFinder.toEnd(
                                     found.frames(), state, nowMicros(), "unlisted, " + why)
                                     .stream(),
-                            OrphanPieces.givenUp(found.elsewhere(), state, nowMicros()).stream()
+                            OrphanPieceFinder.givenUp(found.elsewhere(), state, nowMicros())
+                                    .stream()
                                     .filter(row -> !request.pieces().contains(row.piece()))
                                     .map(row -> expiring(row, "at the passive site alone, " + why)))
                     .limit(Requests.MAX_EXPIRING - pieces.size())

@@ -1,8 +1,8 @@
 package io.holdfast.node.retention;
 
 import io.holdfast.catalog.CatalogPiece;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.Endpoint;
@@ -23,13 +23,13 @@ final class TombstoneWriter {
     private static final Logger LOG = LoggerFactory.getLogger(TombstoneWriter.class);
     private static final int MAX_REASON = 1_000;
 
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
 
     /** Pieces whose tombstone was seen in the catalogs of a site; a tombstone never goes. */
     private final Map<Site, Set<UUID>> buried = new EnumMap<>(Site.class);
 
-    TombstoneWriter(ClusterLog log, PeerClients peers) {
+    TombstoneWriter(RaftClusterStateStore log, NodeRpcClients peers) {
         this.log = log;
         this.peers = peers;
         for (Site site : Site.values()) {
@@ -63,7 +63,7 @@ final class TombstoneWriter {
             if (left.isEmpty()) {
                 continue;
             }
-            for (Endpoint endpoint : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+            for (Endpoint endpoint : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
                 try {
                     bury(endpoint, left, write && site == active, there);
                 } catch (RemoteException e) {

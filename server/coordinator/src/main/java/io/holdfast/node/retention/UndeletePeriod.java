@@ -1,7 +1,7 @@
 package io.holdfast.node.retention;
 
 import com.google.common.collect.Lists;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.PendingExpiry;
 import io.holdfast.replication.state.StateCommand;
@@ -22,10 +22,10 @@ final class UndeletePeriod {
     /** Leaves room for the endings of operators. Beyond it, backups expire without notice. */
     private static final int MOST = ClusterState.MAX_ENDINGS / 2;
 
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final Duration period;
 
-    UndeletePeriod(ClusterLog log, Duration period) {
+    UndeletePeriod(RaftClusterStateStore log, Duration period) {
         this.log = log;
         this.period = period;
     }

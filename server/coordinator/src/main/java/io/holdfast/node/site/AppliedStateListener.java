@@ -2,7 +2,7 @@ package io.holdfast.node.site;
 
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.SiteEvent;
-import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Mbr;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  */
 public record AppliedStateListener(
         Supplier<UUID> lineage, Consumer<SiteEvent> machine, Consumer<Mbr> mbr)
-        implements RaftListener {
+        implements RaftHostEventListener {
     @Override
     public void applied(UUID of, long term, long index, ClusterState state) {
         if (!of.equals(lineage.get()) || !state.isSeeded()) {

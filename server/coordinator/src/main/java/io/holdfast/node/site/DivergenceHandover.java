@@ -2,7 +2,7 @@ package io.holdfast.node.site;
 
 import io.holdfast.replication.site.JobMergeResult;
 import io.holdfast.replication.site.NodeDescription;
-import io.holdfast.replication.site.SiteClient;
+import io.holdfast.replication.site.SiteRpcClient;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceDetector;
 import io.holdfast.replication.state.DivergenceReport;
@@ -44,7 +44,7 @@ final class DivergenceHandover {
 
     /** Hands one closed lineage over. Throws until the leader has taken all of it; harmless when repeated. */
     void handOver(Epoch epoch, LogTail tail, PeerMonitor.PeerStatus leader) throws IOException {
-        SiteClient client = watch.client(leader.node());
+        SiteRpcClient client = watch.client(leader.node());
         HandOver mine = handOvers.get(tail.lineage());
         if (mine == null || !mine.epoch().equals(epoch)) {
             mine = prepare(epoch, tail, leader);

@@ -6,7 +6,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Epoch;
@@ -42,7 +42,7 @@ final class FailoverPreflight {
     }
 
     /** Looks at every other node now. */
-    PreflightView look(SiteController controller) {
+    PreflightView look(SiteStateMachineDriver controller) {
         watch.round();
         SiteState state = controller.state();
         ClusterState cluster = log.state();
@@ -86,10 +86,10 @@ final class FailoverPreflight {
                 cluster.repl().mode().name(),
                 cluster.repl().sinceMicros() == 0 ? null : Moment.of(cluster.repl().sinceMicros()),
                 watch.lastContactMicros().map(Moment::of).orElse(null),
-                ApiViews.ledgerAhead(cluster, watch.lastContactMicros()),
-                ApiViews.goOn(lookup, site),
-                ApiViews.suspended(lookup, site),
-                ApiViews.unmapped(lookup, site));
+                ApiViewFactory.ledgerAhead(cluster, watch.lastContactMicros()),
+                ApiViewFactory.goOn(lookup, site),
+                ApiViewFactory.suspended(lookup, site),
+                ApiViewFactory.unmapped(lookup, site));
     }
 
     private Epoch highest(SiteState state) {

@@ -1,8 +1,8 @@
 package io.holdfast.node.site;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.replication.site.NodeDescription;
-import io.holdfast.replication.site.SiteClient;
+import io.holdfast.replication.site.SiteRpcClient;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -46,7 +46,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     private final Supplier<Mbr> mbr;
     private final Supplier<Epoch> epoch;
     private final ChannelCache channels;
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
     private final InstantSource clock;
     private final long startMicros;
     private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
@@ -75,7 +75,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
             Supplier<Mbr> mbr,
             Supplier<Epoch> epoch,
             ChannelCache channels,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             InstantSource clock) {
         this.self = self;
         this.site = site;
@@ -88,8 +88,8 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     }
 
     /** A client to a node, for calls that do something. */
-    public SiteClient client(NodeAddress node) {
-        return new SiteClient(channel(node), CALL_TIMEOUT);
+    public SiteRpcClient client(NodeAddress node) {
+        return new SiteRpcClient(channel(node), CALL_TIMEOUT);
     }
 
     public io.grpc.Channel channel(NodeAddress node) {
@@ -121,7 +121,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         try {
             long asked = nowMicros();
             NodeDescription description =
-                    new SiteClient(channel(node), TIMEOUT).describe(Optional.of(epoch.get()));
+                    new SiteRpcClient(channel(node), TIMEOUT).describe(Optional.of(epoch.get()));
             requireBelievable(node, description);
             long answered = nowMicros();
             long said = description.machine().clockMicros();
@@ -158,8 +158,8 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         }
         String kind =
                 impossible.isPresent()
-                        ? SecurityAlarms.IMPOSSIBLE_EPOCH
-                        : SecurityAlarms.WRONG_IDENTITY;
+                        ? SecurityAlarmSink.IMPOSSIBLE_EPOCH
+                        : SecurityAlarmSink.WRONG_IDENTITY;
         String message =
                 impossible
                         .map(e -> "Node " + node.id() + " says epoch " + e + ", here it is " + own)

@@ -1,8 +1,8 @@
 package io.holdfast.node.site;
 
-import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
@@ -24,18 +24,18 @@ final class PeerPoller implements Runnable {
 
     private final AtomicLong ticked = new AtomicLong(System.nanoTime());
 
-    private final SiteController controller;
+    private final SiteStateMachineDriver controller;
     private final ClusterStateStore log;
     private final SiteDependencies.PeerReports watch;
     private final SiteDependencies.Services services;
-    private final SiteOperations operations;
+    private final SiteSwitchService operations;
 
     PeerPoller(
-            SiteController controller,
+            SiteStateMachineDriver controller,
             ClusterStateStore log,
             SiteDependencies.PeerReports watch,
             SiteDependencies.Services services,
-            SiteOperations operations) {
+            SiteSwitchService operations) {
         this.controller = controller;
         this.log = log;
         this.watch = watch;
@@ -85,7 +85,7 @@ final class PeerPoller implements Runnable {
 
     private void rest() throws InterruptedException {
         if (!controller.tempo().isCalm()) {
-            Thread.sleep(SiteController.ROUND);
+            Thread.sleep(SiteStateMachineDriver.ROUND);
             return;
         }
         // A round that fails ends the calm; several quick ones must then fit into the silence after
@@ -93,13 +93,13 @@ final class PeerPoller implements Runnable {
         long millis =
                 Math.clamp(
                         controller.state().config().degradeMillis() * 4 / 10,
-                        SiteController.ROUND.toMillis(),
+                        SiteStateMachineDriver.ROUND.toMillis(),
                         CALM_MILLIS);
         // Only the active site counts that silence.
         controller
                 .tempo()
                 .rest(
-                        SiteController.ROUND,
+                        SiteStateMachineDriver.ROUND,
                         Duration.ofMillis(controller.mayCommand() ? millis : 2 * millis));
         tick(); // before the next answers: the rest was no silence after them
     }
@@ -129,7 +129,7 @@ final class PeerPoller implements Runnable {
 
     private static void pause() {
         try {
-            Thread.sleep(SiteController.ROUND);
+            Thread.sleep(SiteStateMachineDriver.ROUND);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -153,7 +153,7 @@ final class PeerPoller implements Runnable {
                                 controller.lineageEpoch(
                                         id, promise.compareTo(epoch) > 0 ? promise : epoch))
                         .orElse(epoch);
-        SiteConfig config = controller.state().config();
+        SiteStateMachineConfig config = controller.state().config();
         // Only beside a witness, which may be gone since, has a lineage more than one epoch.
         boolean shared = config.profile().isP3() || config.revision() > 1;
         controller.post(

@@ -2,10 +2,10 @@ package io.holdfast.node.site;
 
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteState;
-import io.holdfast.node.state.ClusterLog;
 import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftHost;
-import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.raft.RaftMember;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;
@@ -34,14 +34,14 @@ import org.slf4j.LoggerFactory;
  * <p>While this node leads a stretched group, a second thread asks Raft for its majority every {@link
  * #LEASE_ROUND}, and tells what was answered, counted from the sending.
  */
-public final class RaftGroupMonitor implements RaftListener, AutoCloseable {
+public final class RaftGroupMonitor implements RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupMonitor.class);
     private static final Duration ROUND = Duration.ofMillis(100);
     private static final Duration LEASE_ROUND = Duration.ofMillis(500);
     private static final Duration CALM = Duration.ofSeconds(30);
 
     private final RaftHost raft;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final Supplier<Mbr> mbr;
     private final String self;
     private final Supplier<SiteState> known;
@@ -62,7 +62,7 @@ public final class RaftGroupMonitor implements RaftListener, AutoCloseable {
      */
     public RaftGroupMonitor(
             RaftHost raft,
-            ClusterLog log,
+            RaftClusterStateStore log,
             Supplier<Mbr> mbr,
             String self,
             Supplier<SiteState> known,

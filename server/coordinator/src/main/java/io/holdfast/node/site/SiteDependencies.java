@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The interfaces through which {@link SiteController} and {@link SiteOperations} use the rest of the node. */
+/** The interfaces through which {@link SiteStateMachineDriver} and {@link SiteSwitchService} use the rest of the node. */
 public final class SiteDependencies {
     private static final Logger LOG = LoggerFactory.getLogger(SiteDependencies.class);
 
@@ -66,7 +66,7 @@ public final class SiteDependencies {
                     }
                 }
                 try {
-                    Thread.sleep(SiteController.ROUND);
+                    Thread.sleep(SiteStateMachineDriver.ROUND);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     return;
@@ -114,7 +114,7 @@ public final class SiteDependencies {
 
         boolean isReady();
 
-        void watchReplication(SiteController controller);
+        void watchReplication(SiteStateMachineDriver controller);
 
         void commitReplication(ReplicationState state) throws InterruptedException;
 

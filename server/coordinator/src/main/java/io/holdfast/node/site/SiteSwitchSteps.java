@@ -4,15 +4,15 @@ import com.google.protobuf.ByteString;
 import io.holdfast.common.DurableFile;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.replication.raft.CommandRefusedException;
+import io.holdfast.replication.raft.PromotionEligibilityTracker;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
-import io.holdfast.replication.raft.RaftLogEligibility;
 import io.holdfast.replication.raft.RaftMember;
-import io.holdfast.replication.raft.RefusedException;
 import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.SiteAckSender;
-import io.holdfast.replication.site.SiteClient;
+import io.holdfast.replication.site.SiteRpcClient;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
@@ -77,7 +77,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private final RaftHost raft;
     private final SiteAckSender sender;
     private final PeerMonitor watch;
-    private final RaftLogEligibility admission;
+    private final PromotionEligibilityTracker admission;
     private final Path roleFile;
     private final Path folder;
 
@@ -101,7 +101,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             RaftHost raft,
             SiteAckSender sender,
             PeerMonitor watch,
-            RaftLogEligibility admission,
+            PromotionEligibilityTracker admission,
             Path roleFile,
             Path folder)
             throws IOException {
@@ -156,7 +156,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     public boolean askWitness(String witness, Set<String> lost, long term, long question)
             throws RemoteException {
         NodeAddress node = node(witness);
-        return new SiteClient(watch.channel(node), PeerMonitor.TIMEOUT)
+        return new SiteRpcClient(watch.channel(node), PeerMonitor.TIMEOUT)
                 .askWitness(self, lost, term, question);
     }
 
@@ -511,7 +511,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             try {
                 raft.seed(lineage, seed);
                 return raft.state(lineage);
-            } catch (RefusedException e) {
+            } catch (CommandRefusedException e) {
                 if (isSeeded(raft, lineage, epoch)) {
                     return raft.state(lineage);
                 }
@@ -556,7 +556,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
         try {
             raft.seed(lineage, SeedSnapshot.of(state, first));
-        } catch (RefusedException e) {
+        } catch (CommandRefusedException e) {
             if (!isSeeded(raft, lineage, epoch)) {
                 throw new IOException("The first lineage refused its state: " + e.getMessage(), e);
             }

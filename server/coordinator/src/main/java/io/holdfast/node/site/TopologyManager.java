@@ -1,12 +1,12 @@
 package io.holdfast.node.site;
 
 import io.holdfast.modeswitch.SiteState;
-import io.holdfast.modeswitch.TopologyChanges;
+import io.holdfast.modeswitch.TopologyChangeSteps;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.init.ClusterPlan;
-import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftMember;
@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds and removes sites, and storage nodes, by the steps of {@link TopologyChanges}. Runs on the leader of the active site; blocks. */
+/** Adds and removes sites, and storage nodes, by the steps of {@link TopologyChangeSteps}. Runs on the leader of the active site; blocks. */
 public final class TopologyManager {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyManager.class);
 
@@ -40,12 +40,15 @@ public final class TopologyManager {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final RaftHost raft;
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final PeerMonitor watch;
     private final Supplier<SiteState> machine;
 
     public TopologyManager(
-            RaftHost raft, ClusterLog log, PeerMonitor watch, Supplier<SiteState> machine) {
+            RaftHost raft,
+            RaftClusterStateStore log,
+            PeerMonitor watch,
+            Supplier<SiteState> machine) {
         this.raft = raft;
         this.log = log;
         this.watch = watch;
@@ -259,7 +262,7 @@ public final class TopologyManager {
     }
 
     private Set<String> behind(long revision, boolean otherSiteToo) {
-        Map<String, TopologyChanges.MemberReport> heard = new HashMap<>();
+        Map<String, TopologyChangeSteps.MemberReport> heard = new HashMap<>();
         for (PeerMonitor.PeerStatus seen : watch.all()) {
             seen.description()
                     .filter(_ -> seen.reachable())
@@ -268,10 +271,10 @@ public final class TopologyManager {
                                     .ifPresent(p ->
                                             heard.put(
                                                     d.node(),
-                                                    new TopologyChanges.MemberReport(
+                                                    new TopologyChangeSteps.MemberReport(
                                                             d.mbrRevision(), p))));
         }
-        return TopologyChanges.behind(machine.get(), revision, heard, otherSiteToo);
+        return TopologyChangeSteps.behind(machine.get(), revision, heard, otherSiteToo);
     }
 
     private void await(BooleanSupplier written, boolean otherSiteToo, String soFar) {
@@ -291,7 +294,7 @@ public final class TopologyManager {
                                 + (behind.isEmpty() ? "" : "; of the nodes, " + silent(behind)),
                         "Run the same command again; see: holdfast node list");
             }
-            LockSupport.parkNanos(SiteController.ROUND.toNanos());
+            LockSupport.parkNanos(SiteStateMachineDriver.ROUND.toNanos());
         }
     }
 

@@ -1,8 +1,8 @@
 /**
  * Tracks and changes the active site.
  *
- * <p>{@code SiteController} drives the state machine of {@code mode-switch} and executes its effects through
- * {@code SiteDependencies}. {@code SiteOperations} implements failover, switchover and failback. {@code PeerMonitor} and
+ * <p>{@code SiteStateMachineDriver} drives the state machine of {@code mode-switch} and executes its effects through
+ * {@code SiteDependencies}. {@code SiteSwitchService} implements failover, switchover and failback. {@code PeerMonitor} and
  * {@code RaftGroupMonitor} track the other nodes.
  */
 @NullMarked

@@ -48,7 +48,7 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
     }
 
     /** Every piece that the catalogs of the active site list. */
-    public static CatalogResponses<CatalogPiece> pieces(PeerClients peers, StateQueries record) {
+    public static CatalogResponses<CatalogPiece> pieces(NodeRpcClients peers, StateQueries record) {
         return ask(active(record), server -> peers.catalog(server).listAll(CatalogFilter.all()));
     }
 
@@ -60,7 +60,7 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
      * @throws ApiException from the iterator, when no catalog answers
      */
     public static Iterator<List<CatalogPiece>> piecesInParts(
-            PeerClients peers, StateQueries record, int most) {
+            NodeRpcClients peers, StateQueries record, int most) {
         CatalogResponses<Long> counts =
                 ask(active(record), server -> List.of(peers.catalog(server).status().pieces()));
         if (counts.answered().stream().mapToLong(Long::longValue).sum() <= most) {
@@ -98,7 +98,7 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
 
     /** One piece, also with a tombstone, from each catalog of the active site that has it. */
     public static CatalogResponses<CatalogPiece> piece(
-            PeerClients peers, StateQueries record, UUID piece) {
+            NodeRpcClients peers, StateQueries record, UUID piece) {
         return ask(active(record), server -> peers.catalog(server).get(piece).stream().toList());
     }
 
@@ -110,24 +110,24 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
 
     /** Asks the catalogs of the passive site; nobody where there is none, or it was declared lost. */
     public static <T> CatalogResponses<T> passive(
-            PeerClients peers, StateQueries record, Call<T> call) {
+            NodeRpcClients peers, StateQueries record, Call<T> call) {
         Site passive = record.state().epoch().site().peer();
         boolean none = record.state().hasOneSite() || record.state().isAbandoned(passive);
         return ask(
-                none ? List.of() : PeerClients.at(record, record.catalogAddresses(), passive),
+                none ? List.of() : NodeRpcClients.at(record, record.catalogAddresses(), passive),
                 server -> call.ask(peers.catalog(server)));
     }
 
     /** The pieces of one client that the catalogs of the active site list. */
     public static CatalogResponses<CatalogPiece> pieces(
-            PeerClients peers, StateQueries record, UUID client) {
+            NodeRpcClients peers, StateQueries record, UUID client) {
         return ask(
                 active(record),
                 server -> peers.catalog(server).listAll(CatalogFilter.all().ofClient(client)));
     }
 
     private static List<Endpoint> active(StateQueries record) {
-        return PeerClients.catalogsAt(record, record.state().epoch().site());
+        return NodeRpcClients.catalogsAt(record, record.state().epoch().site());
     }
 
     /** All that there is. @throws ApiException naming every silent server, when there is one */

@@ -4,7 +4,7 @@ import com.google.common.hash.Hashing;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.init.UserAccount;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Identifier;
@@ -22,13 +22,13 @@ import java.util.stream.Collectors;
 /** Looks up the owners of a client, and the jobs that they have requested. Pure. */
 public final class ClientOwnership {
     /** Each is worked out once, for as long as a record has that very resource, or list of them. */
-    private static final DerivedValues.Key<OwnerResource> READ = new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<OwnerResource> READ = new DerivedValueCache.Key<>();
 
-    private static final DerivedValues.Key<Boolean> ABLE = new DerivedValues.Key<>();
-    private static final DerivedValues.Key<Map<String, List<String>>> BY_PERSON =
-            new DerivedValues.Key<>();
-    private static final DerivedValues.Key<Map<String, List<UUID>>> BY_OWNER =
-            new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<Boolean> ABLE = new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Map<String, List<String>>> BY_PERSON =
+            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Map<String, List<UUID>>> BY_OWNER =
+            new DerivedValueCache.Key<>();
 
     private ClientOwnership() {}
 

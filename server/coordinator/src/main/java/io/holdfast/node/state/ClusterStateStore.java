@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * Read and write access to the replicated cluster state. {@link ClusterLog} is the one over Raft;
+ * Read and write access to the replicated cluster state. {@link RaftClusterStateStore} is the one over Raft;
  * tests have one in memory.
  */
 public interface ClusterStateStore {

@@ -1,6 +1,6 @@
 package io.holdfast.node.state;
 
-import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.state.ClusterState;
 import java.time.Duration;
 import java.util.UUID;
@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
  * longer, and all wake on the next activity. Anything that could create work counts: a log entry, a leader change, a request, and,
  * continuously, any abnormal cluster condition. Thread-safe.
  */
-public final class IdleBackoff implements RaftListener {
+public final class IdleBackoff implements RaftHostEventListener {
     /** How long after it was stirred last a node becomes calm. */
     public static final Duration SETTLES = Duration.ofSeconds(30);
 

@@ -32,12 +32,12 @@ public final class MergedCatalogReader {
     /** The other site may be lost, too. */
     private static final Duration STAND_IN = Duration.ofSeconds(5);
 
-    private final PeerClients peers;
+    private final NodeRpcClients peers;
     private final StateQueries lookup;
     private final Site site;
 
     /** Those of a site. */
-    public MergedCatalogReader(PeerClients peers, StateQueries lookup, Site site) {
+    public MergedCatalogReader(NodeRpcClients peers, StateQueries lookup, Site site) {
         this.peers = peers;
         this.lookup = lookup;
         this.site = site;
@@ -133,7 +133,7 @@ public final class MergedCatalogReader {
 
     private CatalogResponses<CatalogPiece> ask(CatalogFilter filter, int most) {
         return CatalogResponses.ask(
-                PeerClients.at(lookup, lookup.catalogAddresses(), site),
+                NodeRpcClients.at(lookup, lookup.catalogAddresses(), site),
                 server -> peers.catalog(server).newest(filter, most));
     }
 

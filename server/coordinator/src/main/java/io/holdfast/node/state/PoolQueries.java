@@ -3,7 +3,7 @@ package io.holdfast.node.state;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.NodeAddress;
@@ -20,7 +20,8 @@ import java.util.Optional;
 /** Queries on the cluster state about storage pools. Pure. */
 public final class PoolQueries {
     /** Each list of them is read once, for as long as a record has it. */
-    private static final DerivedValues.Key<List<PoolResource>> READ = new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<List<PoolResource>> READ =
+            new DerivedValueCache.Key<>();
 
     private PoolQueries() {}
 

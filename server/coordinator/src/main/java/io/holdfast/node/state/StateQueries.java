@@ -6,7 +6,7 @@ import io.holdfast.modeswitch.EndpointSiteMap;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.FailedOverStorage;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
@@ -47,7 +47,7 @@ public final class StateQueries {
             Pattern.compile("holdfast://[0-9a-f-]{36}/[a-z]+/[^\\s:,]+|agent ([0-9a-f-]{36})");
 
     /** For as long as a record has this very list of them. */
-    private static final DerivedValues.Key<List<Client>> LISTED = new DerivedValues.Key<>();
+    private static final DerivedValueCache.Key<List<Client>> LISTED = new DerivedValueCache.Key<>();
 
     private final ClusterState state;
     private final EndpointSiteMap placement;
@@ -276,7 +276,7 @@ public final class StateQueries {
                 .toList();
     }
 
-    /** Where the catalogs are served at the local site: see {@link PeerClients#at}. */
+    /** Where the catalogs are served at the local site: see {@link NodeRpcClients#at}. */
     public List<Endpoint> catalogAddresses() {
         return catalogs().stream().map(CatalogResource::address).toList();
     }

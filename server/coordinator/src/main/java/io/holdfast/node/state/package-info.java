@@ -1,8 +1,8 @@
 /**
  * A node's access to the replicated cluster state.
  *
- * <p>{@link io.holdfast.node.state.ClusterStateStore} is the interface, and {@code ClusterLog} its Raft implementation.
- * {@code StateQueries} looks up clients, policies and current addresses in one state. {@code PeerClients} holds the connections to
+ * <p>{@link io.holdfast.node.state.ClusterStateStore} is the interface, and {@code RaftClusterStateStore} its Raft implementation.
+ * {@code StateQueries} looks up clients, policies and current addresses in one state. {@code NodeRpcClients} holds the connections to
  * agents, storage services and catalogs.
  */
 @NullMarked

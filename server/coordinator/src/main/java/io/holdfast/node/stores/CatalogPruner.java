@@ -2,7 +2,7 @@ package io.holdfast.node.stores;
 
 import io.holdfast.catalog.CatalogClient;
 import io.holdfast.catalog.CatalogStatus;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Endpoint;
@@ -19,12 +19,12 @@ import java.util.function.Supplier;
 /** Prunes the catalogs of fully deleted pieces, and of outbox entries that the other site has applied. Not thread-safe. */
 final class CatalogPruner {
     private final Supplier<ClusterState> record;
-    private final PeerClients peers;
+    private final NodeRpcClients peers;
 
     /** Forgotten pieces that had no expiry in the cluster state any more when they were looked at last. */
     private Set<UUID> over = Set.of();
 
-    CatalogPruner(Supplier<ClusterState> record, PeerClients peers) {
+    CatalogPruner(Supplier<ClusterState> record, NodeRpcClients peers) {
         this.record = record;
         this.peers = peers;
     }
@@ -48,7 +48,7 @@ final class CatalogPruner {
 
     private List<Seen> seen(StateQueries lookup, Site site) throws RemoteException {
         List<Seen> all = new ArrayList<>();
-        for (Endpoint endpoint : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+        for (Endpoint endpoint : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
             CatalogClient client = peers.catalog(endpoint);
             all.add(new Seen(client, client.status()));
         }

@@ -10,7 +10,7 @@ import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.catalog.OutboxEntry;
 import io.holdfast.catalog.PageToken;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
@@ -59,7 +59,7 @@ public final class CatalogReplicator {
     public static final Duration SWEEP = Duration.ofMinutes(1);
 
     private final Supplier<ClusterState> record;
-    private final PeerClients peers;
+    private final NodeRpcClients peers;
     private final OutageTracker outages = new OutageTracker("catalog");
     private final Map<Object, Long> done = new ConcurrentHashMap<>();
     private final Map<Link, List<String>> aside = new ConcurrentHashMap<>();
@@ -75,7 +75,7 @@ public final class CatalogReplicator {
 
     /** @param record its newest state here; while this node leads, with all that any leader before had written */
     public CatalogReplicator(
-            Supplier<ClusterState> record, PeerClients peers, Duration sweepEvery) {
+            Supplier<ClusterState> record, NodeRpcClients peers, Duration sweepEvery) {
         this.record = record;
         this.peers = peers;
         this.sweep = new CatalogPruner(record, peers);

@@ -3,7 +3,7 @@ package io.holdfast.node.stores;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -171,7 +171,7 @@ public final class CatalogRowBuilder {
     /** How many files a row tells of; 0 where that is no number: an agent may have written anything. */
     public static long files(CatalogRecord row) {
         String said = row.optional().getOrDefault(FILES, "");
-        return said.matches("[0-9]{1,18}") ? AgentReportLimits.count(Long.parseLong(said)) : 0;
+        return said.matches("[0-9]{1,18}") ? AgentReportTruncator.count(Long.parseLong(said)) : 0;
     }
 
     private CatalogRecord judged(PieceHeader header, Kind kind) {
@@ -193,6 +193,6 @@ public final class CatalogRowBuilder {
             fields.put(
                     JobRecord.LACKS, fields.getOrDefault(CatalogRecord.SOURCES, said.dataPiece()));
         }
-        return said.with(AgentReportLimits.count(said.sizeBytes()), fields);
+        return said.with(AgentReportTruncator.count(said.sizeBytes()), fields);
     }
 }

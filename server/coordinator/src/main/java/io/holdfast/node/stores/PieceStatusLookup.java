@@ -7,8 +7,8 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.WeakMemoizer;
 import io.holdfast.node.state.CatalogResponses;
-import io.holdfast.replication.pool.PoolStateView;
-import io.holdfast.replication.pool.PoolStateView.PieceStatus;
+import io.holdfast.replication.pool.StorageClusterStateView;
+import io.holdfast.replication.pool.StorageClusterStateView.PieceStatus;
 import io.holdfast.replication.state.ClusterState;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,7 +66,7 @@ final class PieceStatusLookup {
                 .test(piece.record().client(), piece.record().backupTimeMicros());
     }
 
-    /** See {@link PoolStateView#unendable}. */
+    /** See {@link StorageClusterStateView#unendable}. */
     Set<ChunkId> unendable(ClusterState state, Instant now) {
         BiPredicate<UUID, Long> since = revoked.of(state, ClusterState::revokedSince);
         return state.jobs().stream()
@@ -74,7 +74,7 @@ final class PieceStatusLookup {
                         job.row()
                                 .filter(row -> since.test(row.client(), row.backupTimeMicros()))
                                 .filter(row ->
-                                        PoolStateView.Ended.isLocked(row, now)
+                                        StorageClusterStateView.Ended.isLocked(row, now)
                                                 || state.holdOn(row.piece(), row.client())
                                                         .isPresent())
                                 .isPresent())

@@ -1,9 +1,9 @@
 package io.holdfast.node.stores;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.pool.PoolSyncStatus;
 import io.holdfast.replication.state.ClusterState;
@@ -34,18 +34,18 @@ public final class PoolReconciler {
         Map<String, PoolSyncStatus> ask(PoolResource pool) throws IOException;
     }
 
-    private final ClusterLog log;
+    private final RaftClusterStateStore log;
     private final PoolMap.Placer placer;
     private final Census census;
 
-    public PoolReconciler(ClusterLog log, PoolMap.Placer placer, Census census) {
+    public PoolReconciler(RaftClusterStateStore log, PoolMap.Placer placer, Census census) {
         this.log = log;
         this.placer = placer;
         this.census = census;
     }
 
     /** With Ignite's affinity function, which is loaded when a pool first changes, and the members' grid. */
-    public static PoolReconciler byGrid(ClusterLog log, PeerClients peers) {
+    public static PoolReconciler byGrid(RaftClusterStateStore log, NodeRpcClients peers) {
         return new PoolReconciler(
                 log,
                 PoolReconciler::place,
@@ -91,7 +91,7 @@ public final class PoolReconciler {
                         .orElseGet(() ->
                                 PoolResource.of(
                                         new PoolMap.Member(
-                                                PeerClients.nodeAt(lookup.mbr(), name), name)));
+                                                NodeRpcClients.nodeAt(lookup.mbr(), name), name)));
         write(lookup.state(), pool, pool.wish(members, placer));
     }
 

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
-import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
 import java.io.ByteArrayInputStream;
@@ -144,7 +144,7 @@ public record StateBackupFile(
             Path store, PrivateKey clusterKey, Consumer<String> unread) {
         for (Path file : files(store)) {
             try {
-                FileAccessCheck.requireReadable(file);
+                UnreadableFileExplainer.requireReadable(file);
                 if (Files.size(file) > Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 4)) {
                     throw new IOException("it is too large for the memory of this program");
                 }

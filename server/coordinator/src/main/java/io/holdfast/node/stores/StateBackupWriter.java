@@ -6,7 +6,7 @@ import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.config.NodeYamlEditor;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.view.HealthChecks.Fact;
-import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * then pauses for one second, or one second per megabyte; this bounds both staleness and disk load. Idle while nothing changes.
  * Thread-safe.
  */
-public final class StateBackupWriter implements RaftListener, AutoCloseable {
+public final class StateBackupWriter implements RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StateBackupWriter.class);
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final Duration RETRY = Duration.ofSeconds(5);

@@ -4,11 +4,11 @@ import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.EndedJobs;
-import io.holdfast.node.jobs.AgentReportLimits;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.chunk.EndedJobPieces;
+import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergentJob;
@@ -67,12 +67,13 @@ public final class StoreGcClients {
     private static final int MAX_REASONS = 20;
 
     private final String self;
-    private final ClusterLog log;
-    private final PeerClients peers;
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
     private final InstantSource clock;
     private final UnknownJobs strangers = new UnknownJobs();
 
-    public StoreGcClients(String self, ClusterLog log, PeerClients peers, InstantSource clock) {
+    public StoreGcClients(
+            String self, RaftClusterStateStore log, NodeRpcClients peers, InstantSource clock) {
         this.self = self;
         this.log = log;
         this.peers = peers;
@@ -202,7 +203,7 @@ public final class StoreGcClients {
      * The backups that have been over for {@link #LEFT_BEHIND}, each with the piece it made: whatever else it has
      * committed is garbage. One that made none may have reported a part piece; those end by themselves, and at once where its client is revoked. Left out are those of which a return has found two pieces: people look into them.
      */
-    public static EndedJobs ended(ClusterState state, long nowMicros) {
+    public static EndedJobPieces ended(ClusterState state, long nowMicros) {
         Set<UUID> disputed =
                 state.reports().stream()
                         .flatMap(report -> report.jobs().stream())
@@ -214,7 +215,7 @@ public final class StoreGcClients {
                         .filter(job -> job.kind().equals("backup") && !disputed.contains(job.id()))
                         .filter(job -> isOver(job, nowMicros, LEFT_BEHIND))
                         .toList();
-        return new EndedJobs(
+        return new EndedJobPieces(
                 over.stream()
                         .collect(
                                 Collectors.toMap(
@@ -327,10 +328,10 @@ public final class StoreGcClients {
     static GcClient.Work brief(GcClient.Work said) {
         return new GcClient.Work(
                 said.run(),
-                AgentReportLimits.line(said.outcome()),
-                said.reasons().stream().limit(MAX_REASONS).map(AgentReportLimits::line).toList(),
-                AgentReportLimits.count(said.frames()),
-                AgentReportLimits.count(said.bytes()));
+                AgentReportTruncator.line(said.outcome()),
+                said.reasons().stream().limit(MAX_REASONS).map(AgentReportTruncator::line).toList(),
+                AgentReportTruncator.count(said.frames()),
+                AgentReportTruncator.count(said.bytes()));
     }
 
     private GcClient.Work await(Store store, UUID run, Order order) throws InterruptedException {

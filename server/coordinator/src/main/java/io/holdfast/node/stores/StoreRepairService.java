@@ -5,9 +5,9 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.StoreVerifier;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.pool.PoolRebalancer;
 import io.holdfast.replication.ship.StoreScrubber;
@@ -45,9 +45,9 @@ public final class StoreRepairService implements AutoCloseable {
             FolderChunkStore store,
             Endpoint own,
             Site site,
-            ClusterLog log,
-            StoreReplication shipping,
-            PoolMember member,
+            RaftClusterStateStore log,
+            StoreReplicationService shipping,
+            PoolMemberRunner member,
             Path folder,
             InstantSource clock) {
         PoolRebalancer rebalancer = member.leveller();
@@ -212,7 +212,7 @@ public final class StoreRepairService implements AutoCloseable {
                             && !lost.contains(job.id())
                             && job.row()
                                     .map(row -> Identifier.parse(row.location()))
-                                    .flatMap(at -> PeerClients.storageAt(lookup, at, site))
+                                    .flatMap(at -> NodeRpcClients.storageAt(lookup, at, site))
                                     .filter(at -> name.equals(Optional.of(at)))
                                     .isPresent();
             if (here) {

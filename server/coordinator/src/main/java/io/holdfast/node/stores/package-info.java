@@ -1,8 +1,8 @@
 /**
  * Keeps the stores and catalogs of both sites complete and in sync.
  *
- * <p>{@code StoreReplication} and {@code CatalogReplicator} replicate chunks and rows, {@code StoreRepairService} scrubs and
- * repairs a store, {@code StorageFailovers} redirects a lost storage service to the other site, and {@code StoreGcClients} calls
+ * <p>{@code StoreReplicationService} and {@code CatalogReplicator} replicate chunks and rows, {@code StoreRepairService} scrubs and
+ * repairs a store, {@code StorageFailoverManager} redirects a lost storage service to the other site, and {@code StoreGcClients} calls
  * the garbage collectors of all stores.
  */
 @NullMarked

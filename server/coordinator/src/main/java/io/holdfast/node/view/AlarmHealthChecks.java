@@ -1,6 +1,6 @@
 package io.holdfast.node.view;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.StatusView.Need;
 import java.time.Duration;
@@ -28,7 +28,7 @@ final class AlarmHealthChecks {
                                 HealthChecks.time(f.lastMicros()),
                                 f.message());
         String next = "holdfast certificates";
-        if (f.kind().equals(SecurityAlarms.FALSE_REPORT) && f.subject().startsWith(CLIENT)) {
+        if (f.kind().equals(SecurityAlarmSink.FALSE_REPORT) && f.subject().startsWith(CLIENT)) {
             String client = f.subject().substring(CLIENT.length());
             if (f.ofDevice()) {
                 what +=

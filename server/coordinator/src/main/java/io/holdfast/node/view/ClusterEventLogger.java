@@ -3,7 +3,7 @@ package io.holdfast.node.view;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.state.AuditRecord;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs cluster events as text: job outcomes, resource changes and operator actions. All nodes log the same events. */
-public final class ClusterEventLogger implements RaftListener {
+public final class ClusterEventLogger implements RaftHostEventListener {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEventLogger.class);
     private static final int MOST_SAID = 500;
 

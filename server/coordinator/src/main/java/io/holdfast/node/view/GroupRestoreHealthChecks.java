@@ -3,7 +3,7 @@ package io.holdfast.node.view;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.node.jobs.GroupRestoreJob;
+import io.holdfast.node.jobs.GroupRestoreRecord;
 import io.holdfast.replication.state.ClusterState;
 import java.time.Duration;
 import java.util.Comparator;
@@ -20,8 +20,8 @@ public final class GroupRestoreHealthChecks {
 
     /** For each group, the restore that ran to its end last, if that is incomplete. A dry run is none. */
     public static List<HealthChecks.Fact> facts(ClusterState state, long nowMicros) {
-        Map<String, GroupRestoreJob> last = new TreeMap<>();
-        GroupRestoreJob.all(state).reversed().stream()
+        Map<String, GroupRestoreRecord> last = new TreeMap<>();
+        GroupRestoreRecord.all(state).reversed().stream()
                 .filter(job -> !job.terms().dryRun())
                 .filter(job -> job.state().hasEnded() && job.state() != GroupState.CANCELLED)
                 .sorted(Comparator.comparingLong(job -> job.course().endedMicros()))

@@ -393,8 +393,8 @@ public final class HealthChecks {
                                         "catalog",
                                         f.what(),
                                         "holdfast storage list"));
-                case Fact.RecordNotCopied f -> needs.add(StateHealthChecks.notCopied(f));
-                case Fact.AuditNotKept f -> needs.add(StateHealthChecks.auditNotKept(f));
+                case Fact.RecordNotCopied f -> needs.add(StateOnDiskHealthChecks.notCopied(f));
+                case Fact.AuditNotKept f -> needs.add(StateOnDiskHealthChecks.auditNotKept(f));
                 case Fact.UnreachableNode f -> silent(f, nowMicros).ifPresent(needs::add);
                 case Fact.Unanswered f -> unanswered(f, nowMicros).ifPresent(needs::add);
                 case Fact.NotShipped f -> notShipped(f, nowMicros).ifPresent(needs::add);

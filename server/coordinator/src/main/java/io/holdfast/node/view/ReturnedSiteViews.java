@@ -104,7 +104,7 @@ public final class ReturnedSiteViews {
                         .map(j ->
                                 new ReconcileView.Corrupt(
                                         j.job(),
-                                        ApiViews.clientName(state, j.client()),
+                                        ApiViewFactory.clientName(state, j.client()),
                                         j.theirs().map(Object::toString).orElse(""),
                                         j.ours().map(Object::toString).orElse("")))
                         .toList(),

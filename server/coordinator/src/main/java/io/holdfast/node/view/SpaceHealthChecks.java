@@ -58,7 +58,7 @@ public final class SpaceHealthChecks {
 
     private static Optional<String> name(ClusterState state, String client) {
         try {
-            return Optional.of(ApiViews.clientName(state, UUID.fromString(client)));
+            return Optional.of(ApiViewFactory.clientName(state, UUID.fromString(client)));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

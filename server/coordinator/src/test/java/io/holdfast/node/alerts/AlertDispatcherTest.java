@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.replication.state.ClusterState;
@@ -72,7 +72,7 @@ class AlertDispatcherTest {
     private static Resource alert(String name, Map<String, String> more) {
         Map<String, String> words = new HashMap<>(more);
         words.put("via", "webhook");
-        return ResourceKind.ALERT.resource(
+        return EditableResourceType.ALERT.resource(
                 new UUID(7, name.hashCode()), name, words, "", Optional.empty());
     }
 
@@ -411,10 +411,10 @@ class AlertDispatcherTest {
             cluster =
                     TestCluster.create()
                             .put(
-                                    ResourceKind.ALERT.resource(
+                                    EditableResourceType.ALERT.resource(
                                             new UUID(7, 7), "ops", mail, "", Optional.empty()));
             transport =
-                    new AlertChannels(
+                    new MultiChannelAlertTransport(
                             "l1",
                             folder,
                             CertificateAuthority.generateKeyPair(new SecureRandom()).getPrivate(),

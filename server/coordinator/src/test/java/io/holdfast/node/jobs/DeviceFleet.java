@@ -1,7 +1,7 @@
 package io.holdfast.node.jobs;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.proto.v1.Grant;
@@ -14,8 +14,8 @@ import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
 import io.holdfast.agent.settings.DeviceSettingsHandler;
+import io.holdfast.agent.settings.DeviceSettingsService;
 import io.holdfast.agent.settings.SettingsAdapter;
-import io.holdfast.agent.settings.SettingsService;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
@@ -75,7 +75,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
     private static final TlsMaterial OPERATOR = PKI.of("operator", "ada");
 
-    record Pair(PublicKey open, GroupRestoreOrders.Agreement secret) {}
+    record Pair(PublicKey open, GroupRestoreOrderCrypto.Agreement secret) {}
 
     private static final List<Pair> PAIRS =
             Stream.generate(() -> EcKeys.generate(RANDOM))
@@ -110,7 +110,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     /** How the leader reaches a house. */
     DeviceConnection.Factory dial = (address, _) -> byAddress.get(address);
 
-    private final Map<GroupOrder, GroupRestoreOrders.Terms> verified = new HashMap<>();
+    private final Map<GroupOrder, GroupRestoreOrderCrypto.Terms> verified = new HashMap<>();
 
     /** Adds the two groups and the model house to a cluster. */
     public DeviceFleet(TestCluster cluster) throws Exception {
@@ -140,11 +140,11 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         roots.add(header.open(keys));
     }
 
-    private static GroupRestoreOrders.Agreement remembering(PrivateKey key) {
+    private static GroupRestoreOrderCrypto.Agreement remembering(PrivateKey key) {
         Map<PublicKey, byte[]> known = new ConcurrentHashMap<>();
         return other -> {
             if (!known.containsKey(other)) {
-                known.put(other, GroupRestoreOrders.Agreement.of(key).with(other));
+                known.put(other, GroupRestoreOrderCrypto.Agreement.of(key).with(other));
             }
             return known.get(other);
         };
@@ -245,7 +245,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
             try {
                 reply = device.write(request.build(), this);
             } catch (IOException e) {
-                throw AgentReportLimits.refusal(SettingsService.told(e));
+                throw AgentReportTruncator.refusal(DeviceSettingsService.told(e));
             }
             if (lost > 0) {
                 lost--;
@@ -280,15 +280,15 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         }
 
         @Override
-        public GroupRestoreOrders.Agreement key() {
+        public GroupRestoreOrderCrypto.Agreement key() {
             return pair.secret();
         }
 
         @Override
-        public GroupRestoreOrders.Terms verify(GroupOrder order) throws WrongKey {
+        public GroupRestoreOrderCrypto.Terms verify(GroupOrder order) throws WrongKey {
             synchronized (verified) {
                 if (!verified.containsKey(order)) {
-                    verified.put(order, GroupRestoreOrders.verify(order, OPERATOR));
+                    verified.put(order, GroupRestoreOrderCrypto.verify(order, OPERATOR));
                 }
                 return verified.get(order);
             }
@@ -314,8 +314,8 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     public GroupPlan plan(boolean dryRun) {
         UUID id = Uuid7.of(now.toEpochMilli(), RANDOM);
         List<TagRule> rules = List.of(new TagRule(NORTH, false, 0), new TagRule(SOUTH, false, 1));
-        GroupRestoreOrders.Maker maker =
-                new GroupRestoreOrders.Maker(id, RANDOM, DeviceFleet::remembering);
+        GroupRestoreOrderCrypto.Maker maker =
+                new GroupRestoreOrderCrypto.Maker(id, RANDOM, DeviceFleet::remembering);
         Base64.Encoder base64 = Base64.getEncoder();
         return new GroupPlan(
                 id,
@@ -352,7 +352,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     void set(UUID job, GroupState state) {
-        cluster.apply(GroupRestoreJob.find(state(), job).orElseThrow().write(state));
+        cluster.apply(GroupRestoreRecord.find(state(), job).orElseThrow().write(state));
     }
 
     void revoke(String subject) {
@@ -379,7 +379,8 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     /** Lets a leader work until the job has ended, half a minute for each round. */
     GroupRestore finish(GroupRestorer leader, UUID job) {
         for (int round = 0;
-                round < 50 && !GroupRestoreJob.find(state(), job).orElseThrow().state().hasEnded();
+                round < 50
+                        && !GroupRestoreRecord.find(state(), job).orElseThrow().state().hasEnded();
                 round++) {
             leader.run();
             now = now.plusSeconds(30);
@@ -388,7 +389,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     GroupRestore view(UUID job) {
-        return GroupRestoreJob.find(state(), job).orElseThrow().view(state(), true);
+        return GroupRestoreRecord.find(state(), job).orElseThrow().view(state(), true);
     }
 
     @Override

@@ -1,15 +1,15 @@
 package io.holdfast.node.jobs;
 
 import io.grpc.stub.StreamObserver;
-import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.proto.v1.ReadSettingsReply;
 import io.holdfast.agent.proto.v1.ReadSettingsRequest;
 import io.holdfast.agent.proto.v1.SettingsGrpc;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
-import io.holdfast.agent.settings.SettingsService;
+import io.holdfast.agent.settings.DeviceSettingsService;
 import io.holdfast.node.jobs.DeviceFleet.House;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -33,11 +33,11 @@ final class DeviceNetwork implements AutoCloseable {
     private final Semaphore lines = new Semaphore(32);
 
     private final List<GrpcServerHost> hosts = new ArrayList<>();
-    private final PeerClients peers;
+    private final NodeRpcClients peers;
 
     DeviceNetwork(DeviceFleet fleet) {
         peers =
-                new PeerClients(
+                new NodeRpcClients(
                         DeviceFleet.PKI.of(PeerIdentity.NODE, "l1"),
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
@@ -57,13 +57,13 @@ final class DeviceNetwork implements AutoCloseable {
         house.pair =
                 new DeviceFleet.Pair(
                         tls.chain().getFirst().getPublicKey(),
-                        GroupRestoreOrders.Agreement.of(tls.key()));
+                        GroupRestoreOrderCrypto.Agreement.of(tls.key()));
         hosts.add(
                 GrpcServerHost.builder(tls)
                         .listen(
                                 new InetSocketAddress(
                                         house.address.host(), house.address.requirePort()))
-                        .service(new Served(house), SettingsService.ROLES)
+                        .service(new Served(house), DeviceSettingsService.ROLES)
                         .start());
     }
 
@@ -89,7 +89,7 @@ final class DeviceNetwork implements AutoCloseable {
                 reply.onNext(call.call());
                 reply.onCompleted();
             } catch (Exception e) {
-                reply.onError(SettingsService.told(e));
+                reply.onError(DeviceSettingsService.told(e));
             }
         }
     }

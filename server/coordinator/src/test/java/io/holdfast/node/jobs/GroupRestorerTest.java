@@ -183,10 +183,10 @@ class GroupRestorerTest {
                 .extracting(Deed::detail)
                 .asString()
                 .contains("INCOMPLETE: 3 RESTORED, 1 UNCHANGED");
-        GroupRestoreJob kept = GroupRestoreJob.find(fleet.state(), job.id()).orElseThrow();
+        GroupRestoreRecord kept = GroupRestoreRecord.find(fleet.state(), job.id()).orElseThrow();
         assertThat(kept.terms().order()).isEmpty();
         assertThat(kept.devices(fleet.state()))
-                .extracting(GroupRestoreJob.Device::pads)
+                .extracting(GroupRestoreRecord.Device::pads)
                 .containsOnly("");
     }
 
@@ -383,9 +383,9 @@ class GroupRestorerTest {
         for (int i = 0; i < GroupRestorer.KEPT + 3; i++) {
             run(true);
         }
-        assertThat(GroupRestoreJob.all(fleet.state()))
+        assertThat(GroupRestoreRecord.all(fleet.state()))
                 .hasSize(GroupRestorer.KEPT + 1)
-                .extracting(GroupRestoreJob::id)
+                .extracting(GroupRestoreRecord::id)
                 .endsWith(real);
         assertThat(fleet.state().resources(Resource.Type.GROUP_RESTORE))
                 .hasSize(2 * (GroupRestorer.KEPT + 1));
@@ -434,7 +434,7 @@ class GroupRestorerTest {
                                         good.rules(),
                                         List.of("AAAA"))))
                 .hasMessageContaining("a key has 3 bytes");
-        assertThat(GroupRestoreJob.all(fleet.state())).isEmpty();
+        assertThat(GroupRestoreRecord.all(fleet.state())).isEmpty();
     }
 
     private static GroupPlan with(

@@ -253,7 +253,7 @@ class JobProgressTrackerTest {
         }
         JobProgressTracker kept = new JobProgressTracker(logs);
         UUID job = UUID.randomUUID();
-        kept.outcome(job, AgentReportLimits.brief(said.build()));
+        kept.outcome(job, AgentReportTruncator.brief(said.build()));
         assertThat(kept.view(job).outcome().getSerializedSize()).isLessThan(5_000);
     }
 
@@ -268,7 +268,7 @@ class JobProgressTrackerTest {
         for (int job = 1; job <= 10; job++) {
             for (int line = 0; line < 30; line++) {
                 journal.error(
-                        new UUID(1, job), line + "\u20ac".repeat(AgentReportLimits.MAX_CHARS));
+                        new UUID(1, job), line + "\u20ac".repeat(AgentReportTruncator.MAX_CHARS));
             }
         }
 

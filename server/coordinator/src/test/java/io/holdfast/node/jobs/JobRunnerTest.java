@@ -35,21 +35,21 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.common.SecurityAlarmLog;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.rest.TestPki;
-import io.holdfast.node.site.NodeSiteHandler;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.site.NodeSiteRpcHandler;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
-import io.holdfast.replication.raft.RefusedException;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.HostHealthReport;
-import io.holdfast.replication.site.NodeStatus;
+import io.holdfast.replication.site.NodeSiteStatus;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
@@ -119,7 +119,7 @@ class JobRunnerTest {
     private JobRunner leader;
     private JobProgressTracker journal;
     private RaftHost raft;
-    private PeerClients peers;
+    private NodeRpcClients peers;
     private Duration lostAfter = JobFinalizer.LOST_AFTER;
     private volatile Duration overtakenAfter = Duration.ofMinutes(1);
 
@@ -193,11 +193,12 @@ class JobRunnerTest {
     }
 
     /** Runs a backup of client crit, at whose address this agent listens with this certificate. */
-    private ClusterLog backup(TlsMaterial certificate, Agent agent) throws Exception {
+    private RaftClusterStateStore backup(TlsMaterial certificate, Agent agent) throws Exception {
         return backups(1, certificate, agent);
     }
 
-    private ClusterLog backups(int jobs, TlsMaterial certificate, Agent agent) throws Exception {
+    private RaftClusterStateStore backups(int jobs, TlsMaterial certificate, Agent agent)
+            throws Exception {
         return follow(
                 cluster -> {
                     for (int i = 1; i <= jobs; i++) {
@@ -208,8 +209,8 @@ class JobRunnerTest {
                 agent);
     }
 
-    private ClusterLog follow(Consumer<TestCluster> jobs, TlsMaterial certificate, Agent agent)
-            throws Exception {
+    private RaftClusterStateStore follow(
+            Consumer<TestCluster> jobs, TlsMaterial certificate, Agent agent) throws Exception {
         int port =
                 own(GrpcServerHost.builder(certificate)
                                 .listen(new InetSocketAddress("127.10.11.22", 0))
@@ -234,11 +235,12 @@ class JobRunnerTest {
         jobs.accept(cluster);
         raft = raft();
         seed(raft, cluster);
-        ClusterLog log =
-                new ClusterLog(raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
+        RaftClusterStateStore log =
+                new RaftClusterStateStore(
+                        raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
         peers =
                 own(
-                        new PeerClients(
+                        new NodeRpcClients(
                                 node,
                                 guard::max,
                                 TestCluster::mbr,
@@ -265,7 +267,7 @@ class JobRunnerTest {
                 own(
                         RaftHost.start(
                                 "l1",
-                                StorageIncarnation.readOrCreate(folder, UUID::randomUUID),
+                                RaftStorageIncarnation.readOrCreate(folder, UUID::randomUUID),
                                 folder,
                                 Endpoint.of(NODE, port),
                                 node,
@@ -285,7 +287,7 @@ class JobRunnerTest {
             try {
                 raft.seed(TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
                 return;
-            } catch (RefusedException planted) {
+            } catch (CommandRefusedException planted) {
                 return;
             } catch (IOException electing) {
                 if (i > 2_000) {
@@ -296,12 +298,12 @@ class JobRunnerTest {
         }
     }
 
-    private static JobRecord ended(ClusterLog log) throws InterruptedException {
+    private static JobRecord ended(RaftClusterStateStore log) throws InterruptedException {
         eventually("the job ends", () -> job(log).state() != JobState.OPEN);
         return job(log);
     }
 
-    private static JobRecord job(ClusterLog log) {
+    private static JobRecord job(RaftClusterStateStore log) {
         return log.state().job(TestCluster.jobId(1)).orElseThrow();
     }
 
@@ -483,7 +485,7 @@ class JobRunnerTest {
 
     @Test
     void whoHasUsedUpHisQuotaGetsNoTicket() throws Exception {
-        ClusterLog log =
+        RaftClusterStateStore log =
                 follow(
                         cluster -> {
                             cluster.set(TestCluster.CRIT, Map.of("quota", "1MB"));
@@ -523,7 +525,7 @@ class JobRunnerTest {
                     throw new ApiException(ApiException.Kind.REFUSED, "no method", "");
                 };
         TlsMaterial crit = crit();
-        ClusterLog log = backup(crit, order -> completed(store(crit, order)));
+        RaftClusterStateStore log = backup(crit, order -> completed(store(crit, order)));
         pushes.await();
 
         leader.cancel(job(log));
@@ -560,7 +562,8 @@ class JobRunnerTest {
                                                 .setMessage(story)));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message())
-                .hasSizeBetween(AgentReportLimits.MAX_CHARS, AgentReportLimits.MAX_CHARS + 100);
+                .hasSizeBetween(
+                        AgentReportTruncator.MAX_CHARS, AgentReportTruncator.MAX_CHARS + 100);
     }
 
     @Test
@@ -568,7 +571,7 @@ class JobRunnerTest {
         AtomicInteger now = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         CyclicBarrier together = new CyclicBarrier(JobRunner.PART);
-        ClusterLog log =
+        RaftClusterStateStore log =
                 backups(
                         2 * JobRunner.PART,
                         crit(),
@@ -585,7 +588,7 @@ class JobRunnerTest {
     /** Else it would go on for ever, twice a second, until the record has no other jobs. */
     @Test
     void withoutAPlannedMoveNoneStopsABackupAgainAndAgain() throws Exception {
-        ClusterLog log =
+        RaftClusterStateStore log =
                 follow(
                         cluster -> {
                             JobRecord first =
@@ -605,14 +608,14 @@ class JobRunnerTest {
         JobRecord successor = log.state().job(job(log).continuedBy().orElseThrow()).orElseThrow();
         assertThat(successor.state()).isEqualTo(JobState.FAILED);
         assertThat(JobDrainPlanner.due(log.state())).isEmpty();
-        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
+        assertAlarm("client crit", SecurityAlarmSink.FALSE_REPORT);
     }
 
     @Test
     void whatWasCancelledGetsNoSuccessorWhateverItsAgentSays() throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch cancelled = new CountDownLatch(1);
-        ClusterLog log =
+        RaftClusterStateStore log =
                 backup(
                         crit(),
                         order -> {
@@ -641,7 +644,7 @@ class JobRunnerTest {
     void whoDoesNotStopHoldsNobodyUp() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         CountDownLatch begun = new CountDownLatch(1);
-        ClusterLog log =
+        RaftClusterStateStore log =
                 backup(
                         crit(),
                         order -> {
@@ -670,7 +673,7 @@ class JobRunnerTest {
         JobRecord job = ended(backup(crit(), order -> completed(TestCluster.chunkId(7))));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message()).contains("the storage does not have it");
-        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
+        assertAlarm("client crit", SecurityAlarmSink.FALSE_REPORT);
         assertThat(catalog.status().pieces()).isZero();
     }
 
@@ -680,7 +683,7 @@ class JobRunnerTest {
         JobRecord job = ended(backup(crit(), order -> completed(store(crit(), order, true))));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message()).contains("stored a part of it");
-        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
+        assertAlarm("client crit", SecurityAlarmSink.FALSE_REPORT);
         assertThat(catalog.status().pieces()).isZero();
     }
 
@@ -690,7 +693,7 @@ class JobRunnerTest {
         JobRecord job = ended(backup(crit(), order -> completed(other.id())));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message()).contains("of client victim");
-        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
+        assertAlarm("client crit", SecurityAlarmSink.FALSE_REPORT);
     }
 
     /** A piece of client victim, in the store. */
@@ -746,7 +749,7 @@ class JobRunnerTest {
         assertThat(alarms.alarms())
                 .singleElement()
                 .satisfies(alarm -> {
-                    assertThat(alarm.kind()).isEqualTo(SecurityAlarms.WRONG_IDENTITY);
+                    assertThat(alarm.kind()).isEqualTo(SecurityAlarmSink.WRONG_IDENTITY);
                     assertThat(alarm.subject()).startsWith("address 127.10.11.22:");
                     assertThat(alarm.message()).contains(evil);
                 });
@@ -755,7 +758,7 @@ class JobRunnerTest {
     @Test
     void theEpochThatAnAgentAnswersIsNotBelieved() throws Exception {
         AtomicInteger ordered = new AtomicInteger();
-        ClusterLog log =
+        RaftClusterStateStore log =
                 backup(
                         crit(),
                         order -> {
@@ -771,7 +774,7 @@ class JobRunnerTest {
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
         overtakenAfter = Duration.ZERO;
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
-        assertAlarm("client crit", SecurityAlarms.FOREIGN_EPOCH);
+        assertAlarm("client crit", SecurityAlarmSink.FOREIGN_EPOCH);
     }
 
     @Test
@@ -786,7 +789,7 @@ class JobRunnerTest {
                     cancelled.await();
                 };
         TlsMaterial crit = crit();
-        ClusterLog log = backup(crit, order -> completed(store(crit, order)));
+        RaftClusterStateStore log = backup(crit, order -> completed(store(crit, order)));
         pushes.await();
         overtakenAfter = Duration.ZERO;
 
@@ -797,7 +800,7 @@ class JobRunnerTest {
 
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(higher).isEmpty();
-        assertAlarm("client crit", SecurityAlarms.FOREIGN_EPOCH);
+        assertAlarm("client crit", SecurityAlarmSink.FOREIGN_EPOCH);
     }
 
     /** Else some months of hourly reports leave no node the memory for a snapshot. */
@@ -805,7 +808,7 @@ class JobRunnerTest {
     void manyLongReportsDoNotFillTheRecord() throws Exception {
         TlsMaterial crit = crit();
         String story = "x".repeat(3_900);
-        ClusterLog log =
+        RaftClusterStateStore log =
                 follow(
                         cluster -> {
                             for (int i = 2; i < 7; i++) {
@@ -839,11 +842,11 @@ class JobRunnerTest {
     @Test
     void aSiteThatReturnsDoesNotWaitForARevokedClient() throws Exception {
         List<TestCluster> cutOff = new ArrayList<>();
-        ClusterLog log = follow(cutOff::add, crit(), _ -> Outcome.newBuilder());
+        RaftClusterStateStore log = follow(cutOff::add, crit(), _ -> Outcome.newBuilder());
         TestCluster there = cutOff.getFirst();
         JobRecord flood = there.complete(there.backup(TestCluster.CRIT, 1));
-        NodeStatus status =
-                new NodeStatus(
+        NodeSiteStatus status =
+                new NodeSiteStatus(
                         Site.LOCAL,
                         "ACTIVE",
                         Optional.of(log.lineage()),
@@ -852,8 +855,8 @@ class JobRunnerTest {
                         ShipReport.NONE,
                         HostHealthReport.NONE,
                         0);
-        NodeSiteHandler site =
-                new NodeSiteHandler(raft, guard, null, () -> status, null, log, peers);
+        NodeSiteRpcHandler site =
+                new NodeSiteRpcHandler(raft, guard, null, () -> status, null, log, peers);
         UUID lineage = UUID.randomUUID();
         assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
                 .hasMessageContaining("not arrived yet, among them 1 of client crit")
@@ -874,7 +877,7 @@ class JobRunnerTest {
         node.obey(revoked);
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch cut = new CountDownLatch(1);
-        ClusterLog log =
+        RaftClusterStateStore log =
                 backup(
                         crit(),
                         _ -> {
@@ -901,7 +904,7 @@ class JobRunnerTest {
     @Test
     void deadAgentsHoldUpNoLivingOne() throws Exception {
         int dead = 300;
-        ClusterLog log =
+        RaftClusterStateStore log =
                 follow(
                         cluster -> {
                             for (int i = 1; i <= dead; i++) {
@@ -928,7 +931,7 @@ class JobRunnerTest {
     void aDeadStorageIsNamedAndNotWaitedForWithoutEnd() throws Exception {
         storagePort = 1;
         lostAfter = Duration.ofSeconds(1);
-        ClusterLog log =
+        RaftClusterStateStore log =
                 backup(
                         crit(),
                         _ ->
@@ -948,7 +951,7 @@ class JobRunnerTest {
     void aDeadCatalogIsNamedAndNotWaitedForWithoutEnd() throws Exception {
         catalogPort = 1;
         lostAfter = Duration.ofSeconds(1);
-        ClusterLog log = backup(crit(), order -> completed(store(crit(), order)));
+        RaftClusterStateStore log = backup(crit(), order -> completed(store(crit(), order)));
         eventually(
                 "it says why it waits",
                 () ->
@@ -966,7 +969,7 @@ class JobRunnerTest {
     @Test
     void aFirstBackupByHandSaysInPlainWordsThatNoAgentListens() throws Exception {
         UUID id = new UUID(0xdead, 1);
-        ClusterLog log =
+        RaftClusterStateStore log =
                 follow(
                         cluster -> {
                             cluster.put(

@@ -8,7 +8,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.BackupFreshness;
-import io.holdfast.node.view.ClientHealthCache;
+import io.holdfast.node.view.BackupFreshnessCache;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -111,7 +111,7 @@ class RpoComplianceTest {
         String name = cluster.lookup().client(TestCluster.CRIT).orElseThrow().view().name();
         Predicate<Instant> command =
                 at ->
-                        ClientHealthCache.of(cluster.lookup(), at).stream()
+                        BackupFreshnessCache.of(cluster.lookup(), at).stream()
                                 .anyMatch(fact ->
                                         fact instanceof HealthChecks.Fact.Rpo rpo
                                                 && rpo.client().equals(name));

@@ -66,7 +66,7 @@ class MethodPusherTest {
                         new UUID(1, 1),
                         "tar",
                         said,
-                        new PackageReplica(dir, () -> nodes, InstantSource.system()),
+                        new MethodPackageMirror(dir, () -> nodes, InstantSource.system()),
                         () -> calls.size() < wantedCalls)
                 .run();
     }

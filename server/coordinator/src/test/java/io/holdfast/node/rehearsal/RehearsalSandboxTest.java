@@ -25,17 +25,17 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.memory.MemoryChunkStore;
-import io.holdfast.modeswitch.SiteConfig;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.api.RehearsalText;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
-import io.holdfast.replication.raft.RefusedException;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.SeedSnapshot;
@@ -74,8 +74,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** A sandbox beside a real Raft group, catalog and promise, which must be the same bytes afterwards. */
 @Tag("slow")
 class RehearsalSandboxTest {
-    private static final SiteConfig CONFIG =
-            SiteConfig.of(Site.DR, "d1", Set.of("d1"), Set.of("l1"));
+    private static final SiteStateMachineConfig CONFIG =
+            SiteStateMachineConfig.of(Site.DR, "d1", Set.of("d1"), Set.of("l1"));
 
     @TempDir Path temp;
     private Path data;
@@ -96,7 +96,7 @@ class RehearsalSandboxTest {
         raft =
                 RaftHost.start(
                         "d1",
-                        StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                        RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
                         raftFolder,
                         Endpoint.of("127.0.0.1", freePort()),
                         pki.of("node", "d1"),
@@ -136,7 +136,7 @@ class RehearsalSandboxTest {
             try {
                 raft.seed(TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
                 return;
-            } catch (RefusedException planted) {
+            } catch (CommandRefusedException planted) {
                 return;
             } catch (IOException electing) {
                 if (i > 2_000) {
@@ -317,7 +317,7 @@ class RehearsalSandboxTest {
         RehearsalRun run = new RehearsalRun(new UUID(7, 7), "d1", CONFIG, 3, 1);
         try (RehearsalSandbox sandbox = open()) {
             run.play(sandbox, catalog);
-            String rows = BareMetalRecoveryCheck.rows(copy, Site.DR, sandbox, run);
+            String rows = NodeRecoveryCheck.rows(copy, Site.DR, sandbox, run);
             assertThat(run.view(guard.max(), true).problems()).isEmpty();
             assertThat(rows).contains("1 of 1 rows", "backup " + row.piece() + " of client crit");
         }

@@ -7,7 +7,7 @@ import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.retention.GcScheduler.Step;
 import io.holdfast.node.state.StateQueries;
@@ -100,7 +100,7 @@ class GcOrdersTest {
         long hour = 3_600_000_000L;
         assertThat(StoreGcClients.ended(cluster.state(), job.endedMicros() + hour).pieces())
                 .isEmpty();
-        EndedJobs ended =
+        EndedJobPieces ended =
                 StoreGcClients.ended(cluster.state(), job.endedMicros() + hour + 1_000_000);
         assertThat(ended.disown(job.id(), another)).isTrue();
         assertThat(ended.disown(job.id(), piece)).isFalse();
@@ -127,7 +127,7 @@ class GcOrdersTest {
         assertThat(StoreGcClients.ended(cluster.state(), later).revoked()).isEmpty();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        EndedJobs ended = StoreGcClients.ended(cluster.state(), later);
+        EndedJobPieces ended = StoreGcClients.ended(cluster.state(), later);
         assertThat(ended.revoked()).containsOnlyKeys(TestCluster.CRIT);
         assertThat(GcClient.revoked(ended))
                 .singleElement()
@@ -353,12 +353,12 @@ class GcOrdersTest {
                 new CatalogRow(
                         JobPlanner.row(cluster.lookup(), cut, 1, Map.of()), TestCluster.chunkId(2));
         List<CatalogPiece> listed = List.of(new CatalogPiece(row, Optional.empty()));
-        assertThat(OrphanCatalogRows.unrecorded(cluster.state(), listed))
+        assertThat(OrphanCatalogRowAdopter.unrecorded(cluster.state(), listed))
                 .as("while it runs")
                 .isEmpty();
         cluster.end(cut, JobState.CANCELLED, "Interrupted");
 
-        OrphanCatalogRows.unrecorded(cluster.state(), listed)
+        OrphanCatalogRowAdopter.unrecorded(cluster.state(), listed)
                 .forEach(found ->
                         cluster.apply(
                                 new StateCommand.PieceRecovered(
@@ -369,6 +369,6 @@ class GcOrdersTest {
                                 .disown(cut.id(), row.header()))
                 .isFalse();
         assertThat(cluster.job(cut.id()).isUnprotectedPiece()).isTrue();
-        assertThat(OrphanCatalogRows.unrecorded(cluster.state(), listed)).isEmpty();
+        assertThat(OrphanCatalogRowAdopter.unrecorded(cluster.state(), listed)).isEmpty();
     }
 }

@@ -11,8 +11,8 @@ import io.holdfast.node.api.ExpiryView;
 import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.state.CatalogResponses;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.RealSites;
 import io.holdfast.node.state.RealSites.Piece;
 import io.holdfast.node.state.StateQueries;
@@ -44,8 +44,8 @@ class LeftoverPiecesTest {
 
     @TempDir Path temp;
     private RealSites sites;
-    private ClusterLog log;
-    private PeerClients peers;
+    private RaftClusterStateStore log;
+    private NodeRpcClients peers;
     private RetentionService retention;
 
     @BeforeEach

@@ -2,9 +2,9 @@ package io.holdfast.node.site;
 
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
-import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.state.ClusterStateStore;
@@ -43,7 +43,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A node's {@link SiteController} and {@link SiteOperations} with everything around them in memory. What
+ * A node's {@link SiteStateMachineDriver} and {@link SiteSwitchService} with everything around them in memory. What
  * was asked of it stands in {@link #did}, in order.
  */
 public final class FakeSite
@@ -61,11 +61,11 @@ public final class FakeSite
     /** How often a command is not taken, for nobody leads. */
     final Map<Class<? extends StateCommand>, Integer> unavailable = new ConcurrentHashMap<>();
 
-    final SiteController controller;
-    final SiteOperations operations;
+    final SiteStateMachineDriver controller;
+    final SiteSwitchService operations;
     final EpochGuard guard;
     final Path roleFile;
-    private final SiteConfig config;
+    private final SiteStateMachineConfig config;
     private final SiteAckSender sender;
     private final Map<String, PeerMonitor.PeerStatus> seen = new ConcurrentHashMap<>();
     volatile Mbr mbr;
@@ -80,11 +80,12 @@ public final class FakeSite
     volatile boolean witnessLost;
     volatile Optional<IOException> noLineage = Optional.empty();
 
-    FakeSite(Path folder, SiteConfig config, Epoch promise) throws IOException {
+    FakeSite(Path folder, SiteStateMachineConfig config, Epoch promise) throws IOException {
         this(folder, config, promise, TestCluster.mbr());
     }
 
-    FakeSite(Path folder, SiteConfig config, Epoch promise, Mbr mbr) throws IOException {
+    FakeSite(Path folder, SiteStateMachineConfig config, Epoch promise, Mbr mbr)
+            throws IOException {
         this.config = config;
         this.mbr = mbr;
         guard = EpochGuard.create(folder.resolve("promise"), promise);
@@ -93,7 +94,7 @@ public final class FakeSite
                 new SiteAckSender(
                         config.self(), UUID.randomUUID(), promise, _ -> Optional.empty(), _ -> {});
         operations =
-                new SiteOperations(
+                new SiteSwitchService(
                         config.self(),
                         mbr.node(config.self()).orElseThrow().host(),
                         config.site(),
@@ -103,7 +104,7 @@ public final class FakeSite
                         this,
                         () -> this.mbr);
         controller =
-                new SiteController(
+                new SiteStateMachineDriver(
                         config,
                         mbr.cluster(),
                         roleFile,
@@ -117,16 +118,16 @@ public final class FakeSite
     }
 
     /** A site of one member in the two-node cluster of the worked example, with short times. */
-    static SiteConfig small(Site site) {
+    static SiteStateMachineConfig small(Site site) {
         boolean local = site == Site.LOCAL;
-        return new SiteConfig(
+        return new SiteStateMachineConfig(
                 site,
                 local ? "l1" : "d1",
                 Set.of(local ? "l1" : "d1"),
                 Set.of(local ? "d1" : "l1"),
-                SiteConfig.DEGRADE_MILLIS,
+                SiteStateMachineConfig.DEGRADE_MILLIS,
                 1,
-                SiteConfig.ATTEMPT_MILLIS);
+                SiteStateMachineConfig.ATTEMPT_MILLIS);
     }
 
     FakeSite start(SiteRole durable, Epoch epoch) {
@@ -375,7 +376,7 @@ public final class FakeSite
     }
 
     @Override
-    public void watchReplication(SiteController to) {
+    public void watchReplication(SiteStateMachineDriver to) {
         if (inTime) {
             to.post(new SiteEvent.PeerInTime());
         }

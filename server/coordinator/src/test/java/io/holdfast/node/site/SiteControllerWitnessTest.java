@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.FailoverProfile;
-import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.StateCommand;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@link SiteController} in profile P3: the group is stretched over both sites and the witness. */
+/** {@link SiteStateMachineDriver} in profile P3: the group is stretched over both sites and the witness. */
 class SiteControllerWitnessTest {
     private static final Epoch FIRST = TestCluster.FIRST;
     private static final Epoch TAKEN = new Epoch(2, Site.DR);
@@ -74,11 +74,11 @@ class SiteControllerWitnessTest {
                         true,
                         FailoverProfile.Requires.METADATA);
         boolean local = where == Site.LOCAL;
-        SiteConfig config =
+        SiteStateMachineConfig config =
                 where == Site.WITNESS
-                        ? new SiteConfig(
+                        ? new SiteStateMachineConfig(
                                 where, "w1", Set.of("l1"), Set.of("d1"), 1000, 1, 60_000, p3)
-                        : new SiteConfig(
+                        : new SiteStateMachineConfig(
                                 where,
                                 local ? "l1" : "d1",
                                 Set.of(local ? "l1" : "d1"),

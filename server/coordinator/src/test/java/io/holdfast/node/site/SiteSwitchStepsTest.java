@@ -7,12 +7,12 @@ import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.raft.CommandRefusedException;
+import io.holdfast.replication.raft.PromotionEligibilityTracker;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
-import io.holdfast.replication.raft.RaftLogEligibility;
 import io.holdfast.replication.raft.RaftSettings;
-import io.holdfast.replication.raft.RefusedException;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
@@ -52,7 +52,7 @@ class SiteSwitchStepsTest {
     private ChannelCache channels;
     private PeerMonitor watch;
     private EpochGuard guard;
-    private RaftLogEligibility admission;
+    private PromotionEligibilityTracker admission;
     private SiteSwitchSteps actions;
 
     @BeforeEach
@@ -65,7 +65,7 @@ class SiteSwitchStepsTest {
         raft =
                 RaftHost.start(
                         "d1",
-                        StorageIncarnation.readOrCreate(temp.resolve("raft"), UUID::randomUUID),
+                        RaftStorageIncarnation.readOrCreate(temp.resolve("raft"), UUID::randomUUID),
                         temp.resolve("raft"),
                         Endpoint.of("127.0.0.1", freePort()),
                         tls,
@@ -89,7 +89,7 @@ class SiteSwitchStepsTest {
     }
 
     private SiteSwitchSteps actions() throws IOException {
-        admission = RaftLogEligibility.of(temp.resolve("raft"));
+        admission = PromotionEligibilityTracker.of(temp.resolve("raft"));
         return new SiteSwitchSteps(
                 "d1",
                 Site.DR,
@@ -125,7 +125,7 @@ class SiteSwitchStepsTest {
             try {
                 raft.seed(lineage, SeedSnapshot.of(state, change));
                 return;
-            } catch (RefusedException planted) {
+            } catch (CommandRefusedException planted) {
                 return;
             } catch (IOException electing) {
                 if (i > 2_000) {
@@ -254,7 +254,7 @@ class SiteSwitchStepsTest {
         assertThat(restarted.newestTail().key()).as("it has one").isPresent();
         admission.admit();
         assertThat(restarted.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
-        assertThat(RaftLogEligibility.of(temp.resolve("raft")).admitted()).isTrue();
+        assertThat(PromotionEligibilityTracker.of(temp.resolve("raft")).admitted()).isTrue();
     }
 
     /** One that promised later is read besides; nobody is read twice, and a later promotion reads anew. */

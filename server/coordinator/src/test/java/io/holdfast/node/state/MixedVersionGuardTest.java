@@ -25,8 +25,8 @@ class MixedVersionGuardTest {
         mixed.requireKnown(put(client));
         StateCommand moved = put(client.withOptional(DedupDomainMoveFields.MOVE, "AA=="));
         // Without Raft: the command must not get so far.
-        ClusterLog log =
-                new ClusterLog(
+        RaftClusterStateStore log =
+                new RaftClusterStateStore(
                         null,
                         TestCluster.LOCAL_LINEAGE,
                         () -> TestCluster.FIRST,

@@ -15,18 +15,18 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.retention.RetentionService;
 import io.holdfast.node.site.FakeSite;
-import io.holdfast.node.stores.PoolMember;
+import io.holdfast.node.stores.PoolMemberRunner;
 import io.holdfast.replication.pool.PoolService;
+import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
-import io.holdfast.replication.raft.RefusedException;
-import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
@@ -66,7 +66,7 @@ import java.util.UUID;
 public final class RealSites implements AutoCloseable {
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
     private static final ClientKeys KEYS = TestCluster.keys(TestCluster.CRIT);
-    private static final SecurityAlarms UNHEARD = (_, _, _) -> {};
+    private static final SecurityAlarmSink UNHEARD = (_, _, _) -> {};
 
     /** What the record begins with. */
     public final TestCluster cluster = TestCluster.create();
@@ -75,7 +75,7 @@ public final class RealSites implements AutoCloseable {
     public final Place dr;
     private final Path folder;
     private final List<AutoCloseable> open = new ArrayList<>();
-    private volatile ClusterLog log;
+    private volatile RaftClusterStateStore log;
 
     /** One site. */
     public record Place(
@@ -174,9 +174,9 @@ public final class RealSites implements AutoCloseable {
                                 _ -> new GcService.Local(true, "ACTIVE", Set.of()),
                                 InstantSource.system(),
                                 UNHEARD));
-        PoolMember member =
+        PoolMemberRunner member =
                 own(
-                        new PoolMember(
+                        new PoolMemberRunner(
                                 store,
                                 Endpoint.of(host, 1),
                                 site,
@@ -269,7 +269,7 @@ public final class RealSites implements AutoCloseable {
     }
 
     /** Begins the log, with what {@link #cluster} has now. */
-    public ClusterLog lead() throws Exception {
+    public RaftClusterStateStore lead() throws Exception {
         Endpoint at;
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(new InetSocketAddress(local.storage().host(), 0));
@@ -280,7 +280,7 @@ public final class RealSites implements AutoCloseable {
                 own(
                         RaftHost.start(
                                 "l1",
-                                StorageIncarnation.readOrCreate(home, UUID::randomUUID),
+                                RaftStorageIncarnation.readOrCreate(home, UUID::randomUUID),
                                 home,
                                 at,
                                 PKI.of(PeerIdentity.NODE, "l1"),
@@ -289,7 +289,7 @@ public final class RealSites implements AutoCloseable {
                                 _ -> {}));
         StateCommand.EpochChange change = cluster.state().epochs().getLast().change();
         raft.createLineage(new RaftGroupSpec(change.lineage(), List.of(raft.self(true, 1))));
-        log = new ClusterLog(raft, change.lineage(), change::epoch, _ -> {}, UNHEARD);
+        log = new RaftClusterStateStore(raft, change.lineage(), change::epoch, _ -> {}, UNHEARD);
         FakeSite.eventually("a leader", log::leads);
         FakeSite.eventually("the record", () -> isSeeded(raft, change));
         return log;
@@ -298,15 +298,15 @@ public final class RealSites implements AutoCloseable {
     private boolean isSeeded(RaftHost raft, StateCommand.EpochChange change) {
         try {
             raft.seed(change.lineage(), SeedSnapshot.of(cluster.state(), change));
-        } catch (IOException | RefusedException electingOrPlanted) {
+        } catch (IOException | CommandRefusedException electingOrPlanted) {
             return log.state().isSeeded();
         }
         return log.state().isSeeded();
     }
 
-    public PeerClients peers() {
+    public NodeRpcClients peers() {
         return own(
-                new PeerClients(
+                new NodeRpcClients(
                         PKI.of(PeerIdentity.NODE, "l1"),
                         () -> log.state().epoch(),
                         TestCluster::mbr,

@@ -14,7 +14,7 @@ import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.MergedCatalogReader;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
@@ -186,9 +186,9 @@ class CatalogReplicatorTest {
         assertThat(other.pieces()).isEqualTo(dr.pieces()).hasSize(5);
     }
 
-    private PeerClients peers() {
+    private NodeRpcClients peers() {
         return own(
-                new PeerClients(
+                new NodeRpcClients(
                         PKI.of(PeerIdentity.NODE, "l1"),
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
@@ -408,7 +408,7 @@ class CatalogReplicatorTest {
         assertThat(main.pieces()).containsExactly(piece(2), piece(1));
         assertThat(second.pieces()).containsExactly(piece(3));
         assertThat(dr.pieces()).hasSize(3);
-        assertThat(PeerClients.catalogsAt(cluster.lookup(), Site.DR))
+        assertThat(NodeRpcClients.catalogsAt(cluster.lookup(), Site.DR))
                 .as("or every piece would be listed, and counted by its retention, twice")
                 .containsExactly(dr.endpoint());
     }
@@ -491,7 +491,7 @@ class CatalogReplicatorTest {
         CatalogRow unshipped = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
         JobRecord expired = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         cluster.expire(expired);
-        PeerClients peers = peers();
+        NodeRpcClients peers = peers();
         MergedCatalogReader all = new MergedCatalogReader(peers, cluster.lookup(), Site.LOCAL);
 
         MergedCatalogReader.Rows known = all.known(CatalogFilter.all(), 10);

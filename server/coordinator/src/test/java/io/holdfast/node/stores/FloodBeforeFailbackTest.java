@@ -182,11 +182,11 @@ class FloodBeforeFailbackTest {
                         InstantSource.system(),
                         System::nanoTime);
         open.add(shipper);
-        shipper.expect(() -> StoreReplication.unprotected(cluster.state(), storage, site));
-        shipper.owes(() -> StoreReplication.claims(cluster.state(), site));
+        shipper.expect(() -> StoreReplicationService.unprotected(cluster.state(), storage, site));
+        shipper.owes(() -> StoreReplicationService.claims(cluster.state(), site));
         Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
         shipper.afterRevocation(
-                () -> !StoreReplication.revokedLately(cluster.state(), now).isEmpty());
+                () -> !StoreReplicationService.revokedLately(cluster.state(), now).isEmpty());
         return shipper.start();
     }
 
@@ -272,7 +272,7 @@ class FloodBeforeFailbackTest {
                 missing.add(row.header());
             }
         }
-        return StorageFailovers.lacks(cluster.state(), rows, missing, Site.LOCAL);
+        return StorageFailoverManager.lacks(cluster.state(), rows, missing, Site.LOCAL);
     }
 
     /** The runbook "A storage is lost". While DR's store serves, the Protector marks each piece at once. Half of the new disk is needed for what lies behind his flood. */

@@ -7,7 +7,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.pool.PoolStateView.PieceStatus;
+import io.holdfast.replication.pool.StorageClusterStateView.PieceStatus;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.RealSites;
 import io.holdfast.node.state.RealSites.Piece;
 import io.holdfast.node.state.TestCluster;
@@ -55,9 +55,9 @@ class StorageFailbackTest {
         sites.cluster.apply(new StateCommand.ProtectedMark(flood.header().job()));
         sites.local.stores(flood, forgotten).lists(flood, forgotten);
         sites.dr.lists(flood, forgotten);
-        ClusterLog log = sites.lead();
-        PeerClients peers = sites.peers();
-        StorageFailovers moves = new StorageFailovers(log, peers);
+        RaftClusterStateStore log = sites.lead();
+        NodeRpcClients peers = sites.peers();
+        StorageFailoverManager moves = new StorageFailoverManager(log, peers);
         assertThatThrownBy(() -> moves.failback(HOME)).hasMessageContaining("2 of client crit");
 
         log.submit(sites.cluster.pass(Duration.ofHours(1)).revocation(TestCluster.CRIT));
@@ -78,7 +78,7 @@ class StorageFailbackTest {
                         .switched()
                         .drained();
         sites.cluster.put(pool.toResource(new UUID(0x9001, 1)));
-        StorageFailovers moves = new StorageFailovers(sites.lead(), sites.peers());
+        StorageFailoverManager moves = new StorageFailoverManager(sites.lead(), sites.peers());
         assertThatThrownBy(() -> moves.failback(HOME))
                 .hasMessageContaining(
                         "storage d1 of the pool, which does not have all of its share");

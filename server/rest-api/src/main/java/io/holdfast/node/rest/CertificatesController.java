@@ -52,7 +52,7 @@ class CertificatesController {
         CertificateApi.Revoke complete =
                 new CertificateApi.Revoke(
                         ControllerSupport.required("signed", body.signed()),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
         return ControllerSupport.as(request, () -> api.revoke(complete));
     }

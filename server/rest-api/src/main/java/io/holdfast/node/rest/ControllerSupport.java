@@ -16,7 +16,7 @@ final class ControllerSupport {
 
     /** Calls with the request's peer as the current caller. */
     static <T> T as(HttpRequest<?> request, Supplier<T> call) {
-        Caller caller = PeerAuthFilter.caller(request);
+        Caller caller = RestAuthFilter.caller(request);
         // What a portal reads, it reads for an open page.
         boolean glances = caller.rights().isOwner() && caller.signed() == null;
         return ScopedValue.where(Caller.CURRENT, caller)
@@ -33,7 +33,7 @@ final class ControllerSupport {
      * chose, and that alone.
      */
     static void requireDirect(HttpRequest<?> request, String what) {
-        Caller caller = PeerAuthFilter.caller(request);
+        Caller caller = RestAuthFilter.caller(request);
         if (caller.forwardedBy() != null) {
             throw new Forbidden(
                     " " + what + " of " + caller + ": it is never forwarded.",
@@ -43,7 +43,7 @@ final class ControllerSupport {
 
     /** The id of a wish: the one in the body, or else the one that was signed. */
     static @Nullable UUID operation(HttpRequest<?> request, @Nullable UUID inBody) {
-        Caller.Signed signed = PeerAuthFilter.caller(request).signed();
+        Caller.Signed signed = RestAuthFilter.caller(request).signed();
         return inBody != null || signed == null ? inBody : signed.operation();
     }
 

@@ -49,7 +49,7 @@ class FailoverController {
         Requests.Failover complete =
                 new Requests.Failover(
                         body.force(),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
                         ControllerSupport.operation(request, body.operation()));
         return ControllerSupport.as(request, () -> api.failover(complete));
@@ -68,7 +68,7 @@ class FailoverController {
                 new Requests.AutoFailover(
                         body.on(),
                         body.requires(),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
         return ControllerSupport.as(request, () -> api.autoFailover(complete));
     }
@@ -79,7 +79,7 @@ class FailoverController {
         Requests.ChooseAckPolicy complete =
                 new Requests.ChooseAckPolicy(
                         ControllerSupport.required("policy", body.policy()),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
         return ControllerSupport.as(request, () -> api.ackPolicy(complete));
     }
@@ -90,7 +90,7 @@ class FailoverController {
         Requests.Switchover complete =
                 new Requests.Switchover(
                         ControllerSupport.required("to", body.to()),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
                         ControllerSupport.operation(request, body.operation()),
                         body.drainSeconds(),
@@ -120,7 +120,7 @@ class FailoverController {
                 new Requests.Reapply(
                         ControllerSupport.required("item", body.item()),
                         body.oursVersion(),
-                        PeerAuthFilter.caller(request).id());
+                        RestAuthFilter.caller(request).id());
         return ControllerSupport.as(request, () -> api.reconcileApply(complete));
     }
 
@@ -129,7 +129,7 @@ class FailoverController {
     Saved<ReconcileView> sign(HttpRequest<?> request, @Body Requests.Sign body) {
         Requests.Sign complete =
                 new Requests.Sign(
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
                         body.dropRevocations());
         return ControllerSupport.as(request, () -> api.reconcileSign(complete));
@@ -194,7 +194,7 @@ class FailoverController {
         return new Requests.StorageMove(
                 ControllerSupport.required("device", body.device()),
                 body.force(),
-                PeerAuthFilter.caller(request).id(),
+                RestAuthFilter.caller(request).id(),
                 Optional.ofNullable(body.reason()).orElse(""));
     }
 }

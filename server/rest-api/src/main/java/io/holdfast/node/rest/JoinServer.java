@@ -1,6 +1,6 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.common.BindAddress;
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.Invitation;
@@ -10,8 +10,8 @@ import io.holdfast.standard.Json;
 import io.holdfast.transport.join.JoinRequest;
 import io.holdfast.transport.tls.ConnectionLimiter;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.web.http.HandshakeMemoryLimit;
-import io.holdfast.web.http.HttpConnections;
+import io.holdfast.web.http.HandshakeMemoryLimiter;
+import io.holdfast.web.http.HttpConnectionLimiter;
 import io.holdfast.web.http.RequestHeaderLimiter;
 import io.holdfast.web.http.TlsRecordLimiter;
 import io.netty.bootstrap.ServerBootstrap;
@@ -82,7 +82,7 @@ public final class JoinServer implements AutoCloseable {
     private final JoinHandler handler;
     private final Supplier<Optional<Path>> archive;
     private final EventLoopGroup loop;
-    private final HandshakeMemoryLimit sent = new HandshakeMemoryLimit();
+    private final HandshakeMemoryLimiter sent = new HandshakeMemoryLimiter();
     private final BoundedCounters<UUID> downloads = new BoundedCounters<>(2, DOWNLOADS);
     private int port;
 
@@ -105,7 +105,7 @@ public final class JoinServer implements AutoCloseable {
             throws IOException {
         Endpoint at = Invitation.door(config.listen().at(config.listen().rest()));
         return open(
-                new InetSocketAddress(BindAddress.host(at.host()), at.requirePort()),
+                new InetSocketAddress(BindAddressChooser.host(at.host()), at.requirePort()),
                 tls,
                 handler,
                 Invitation::agentArchive);
@@ -122,7 +122,7 @@ public final class JoinServer implements AutoCloseable {
                 new ServerBootstrap()
                         .group(door.loop)
                         .channel(NioServerSocketChannel.class)
-                        .handler(new HttpConnections.Acceptor(ConnectionLimiter.MAX_PENDING))
+                        .handler(new HttpConnectionLimiter.Acceptor(ConnectionLimiter.MAX_PENDING))
                         .childHandler(
                                 new ChannelInitializer<Channel>() {
                                     @Override
@@ -199,7 +199,7 @@ public final class JoinServer implements AutoCloseable {
 
         private static Future<?> cutIn(Channel channel, int seconds) {
             return channel.eventLoop()
-                    .schedule(() -> HttpConnections.cut(channel), seconds, TimeUnit.SECONDS);
+                    .schedule(() -> HttpConnectionLimiter.cut(channel), seconds, TimeUnit.SECONDS);
         }
 
         private void allow(int seconds) {
@@ -265,7 +265,7 @@ public final class JoinServer implements AutoCloseable {
         }
 
         private void proven(UUID invitation) {
-            HttpConnections.authenticate(channel, "invitation/" + invitation);
+            HttpConnectionLimiter.authenticate(channel, "invitation/" + invitation);
         }
 
         private void fetch(UUID invitation, boolean program) throws IOException {
@@ -324,7 +324,7 @@ public final class JoinServer implements AutoCloseable {
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             LOG.debug("Cut {}", channel.remoteAddress(), cause);
-            HttpConnections.cut(channel);
+            HttpConnectionLimiter.cut(channel);
         }
     }
 

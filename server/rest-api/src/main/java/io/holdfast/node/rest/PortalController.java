@@ -14,21 +14,21 @@ import io.swagger.v3.oas.annotations.Hidden;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The REST routes for portal sign-in and the job feed. {@link PeerAuthFilter} admits only portals, so they are not in the API description. */
+/** The REST routes for portal sign-in and the job feed. {@link RestAuthFilter} admits only portals, so they are not in the API description. */
 @Controller("/api/v1/portal")
 @ExecuteOn(TaskExecutors.BLOCKING)
 @Hidden
 class PortalController {
 
-    private final PortalSessions portals;
+    private final PortalSessionResolver portals;
 
-    PortalController(PortalSessions portals) {
+    PortalController(PortalSessionResolver portals) {
         this.portals = portals;
     }
 
     private <T> T ask(HttpRequest<?> request, Function<PortalApi, T> call) {
         return ControllerSupport.origin(request)
-                .during(() -> call.apply(portals.desk(PeerAuthFilter.session(request))));
+                .during(() -> call.apply(portals.desk(RestAuthFilter.session(request))));
     }
 
     @Get("/node")

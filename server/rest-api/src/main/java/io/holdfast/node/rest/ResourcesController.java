@@ -55,7 +55,7 @@ class ResourcesController {
         ControllerSupport.required("type", resource.type());
         ControllerSupport.required("domain", resource.domain());
         ControllerSupport.required("category", resource.category());
-        Caller caller = PeerAuthFilter.caller(request);
+        Caller caller = RestAuthFilter.caller(request);
         if (caller.isNode() && !isReportOf(caller.id(), resource)) {
             throw new Forbidden(
                     " "

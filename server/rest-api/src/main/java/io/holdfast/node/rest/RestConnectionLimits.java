@@ -1,11 +1,11 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.transport.tls.ConnectionLimiter;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.web.http.HandshakeMemoryLimit;
-import io.holdfast.web.http.HttpConnections;
-import io.holdfast.web.http.RequestDeadline;
+import io.holdfast.web.http.HandshakeMemoryLimiter;
+import io.holdfast.web.http.HttpConnectionLimiter;
+import io.holdfast.web.http.RequestDeadlineHandler;
 import io.micronaut.context.event.BeanCreatedEvent;
 import io.micronaut.context.event.BeanCreatedEventListener;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
@@ -19,21 +19,21 @@ import jakarta.inject.Singleton;
 import java.util.Set;
 
 /**
- * Limits the connections of the REST API: the port has a {@link ConnectionLimiter}, a peer may have {@value HttpConnections#MAX_OF_PEER}
- * connections, and each has a {@link RequestDeadline}.
+ * Limits the connections of the REST API: the port has a {@link ConnectionLimiter}, a peer may have {@value HttpConnectionLimiter#MAX_OF_PEER}
+ * connections, and each has a {@link RequestDeadlineHandler}.
  */
 @Singleton
 final class RestConnectionLimits
         implements BeanCreatedEventListener<NettyServerCustomizer.Registry>, NettyServerCustomizer {
 
-    /** Who may have the node buffer a request, before {@link PeerAuthFilter} judges it. */
+    /** Who may have the node buffer a request, before {@link RestAuthFilter} judges it. */
     private static final Set<String> ROLES =
             Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR, PeerIdentity.PORTAL);
 
-    private final SecurityAlarms alarms;
-    private final HandshakeMemoryLimit sent = new HandshakeMemoryLimit();
+    private final SecurityAlarmSink alarms;
+    private final HandshakeMemoryLimiter sent = new HandshakeMemoryLimiter();
 
-    RestConnectionLimits(SecurityAlarms alarms) {
+    RestConnectionLimits(SecurityAlarmSink alarms) {
         this.alarms = alarms;
     }
 
@@ -46,7 +46,7 @@ final class RestConnectionLimits
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
-        return HttpConnections.customizer(
+        return HttpConnectionLimiter.customizer(
                 this, channel, role, ConnectionLimiter.MAX_PENDING, this::bound);
     }
 
@@ -55,7 +55,7 @@ final class RestConnectionLimits
                 .addAfter(
                         ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC,
                         "request-deadline",
-                        new RequestDeadline());
+                        new RequestDeadlineHandler());
         SslHandler tls = channel.pipeline().get(SslHandler.class);
         sent.bound(channel.pipeline());
         tls.handshakeFuture()
@@ -70,27 +70,28 @@ final class RestConnectionLimits
     private void admit(Channel channel, SslHandler tls) {
         PeerIdentity peer = PeerIdentity.of(tls.engine().getSession());
         if (!ROLES.contains(peer.role())) {
-            HttpConnections.of(channel).reject(peer);
+            HttpConnectionLimiter.of(channel).reject(peer);
             alarms.raise(
                     peer.uri(),
-                    SecurityAlarms.REQUEST,
+                    SecurityAlarmSink.REQUEST,
                     "Refused " + peer + ": the REST API is for operators, nodes and portals");
-        } else if (HttpConnections.of(channel).authenticate(peer, HttpConnections.MAX_OF_PEER)) {
+        } else if (HttpConnectionLimiter.of(channel)
+                .authenticate(peer, HttpConnectionLimiter.MAX_OF_PEER)) {
             return;
-        } else if (HttpConnections.of(channel).isPending()) {
+        } else if (HttpConnectionLimiter.of(channel).isPending()) {
             alarms.raise(
                     peer.uri(),
-                    SecurityAlarms.REQUEST,
+                    SecurityAlarmSink.REQUEST,
                     "Refused a connection of "
                             + peer
                             + ": it has "
-                            + HttpConnections.MAX_OF_PEER
+                            + HttpConnectionLimiter.MAX_OF_PEER
                             + " open");
         }
         channel.pipeline()
                 .addAfter(
                         channel.pipeline().context(tls).name(), "unheard", new EarlyDataDropper());
-        HttpConnections.cut(channel);
+        HttpConnectionLimiter.cut(channel);
     }
 
     /** Drops what came together with the end of a handshake. */

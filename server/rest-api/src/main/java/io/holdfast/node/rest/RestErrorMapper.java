@@ -51,7 +51,7 @@ final class RestErrorMapper {
             LOG.warn("{} from {}", exception.getMessage(), request.getRemoteAddress());
             audit.note(
                     new Deed(
-                            PeerAuthFilter.name(request),
+                            RestAuthFilter.name(request),
                             "call API",
                             request.getMethodName() + " " + request.getPath(),
                             Deed.Result.REFUSED,

@@ -1,7 +1,7 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.common.BindAddress;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.Caller;
@@ -73,12 +73,12 @@ public final class RestServer implements AutoCloseable {
             NodeConfig config,
             TlsMaterial tls,
             NodeApi api,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Audit audit,
-            PortalSessions portals)
+            PortalSessionResolver portals)
             throws IOException {
         return start(
-                BindAddress.host(config.listen().host()),
+                BindAddressChooser.host(config.listen().host()),
                 config.listen().rest(),
                 tls,
                 api,
@@ -94,10 +94,10 @@ public final class RestServer implements AutoCloseable {
             int port,
             TlsMaterial tls,
             CoreApi api,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             Audit audit,
             InstantSource clock,
-            PortalSessions portals)
+            PortalSessionResolver portals)
             throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()

@@ -49,7 +49,7 @@ class RetentionController {
         Requests.Expire complete =
                 new Requests.Expire(
                         ControllerSupport.required("pieces", body.pieces()),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         text(body.reason()),
                         body.unlistedOf());
         return ControllerSupport.as(request, () -> api.expire(complete));
@@ -68,7 +68,7 @@ class RetentionController {
         Requests.TakeBack complete =
                 new Requests.TakeBack(
                         ControllerSupport.required("ids", body.ids()),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         text(body.reason()));
         return ControllerSupport.as(request, () -> api.takeBack(complete));
     }
@@ -87,7 +87,7 @@ class RetentionController {
                 new Requests.Hold(
                         body.piece(),
                         body.client(),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         text(body.reason()),
                         body.operation());
         return ControllerSupport.as(request, () -> api.hold(complete));
@@ -99,7 +99,7 @@ class RetentionController {
         Requests.Release complete =
                 new Requests.Release(
                         ControllerSupport.required("hold", body.hold()),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         text(body.reason()));
         return ControllerSupport.as(request, () -> api.release(complete));
     }
@@ -130,7 +130,7 @@ class RetentionController {
         Requests.Abandon complete =
                 new Requests.Abandon(
                         ControllerSupport.required("site", body.site()),
-                        PeerAuthFilter.caller(request).id(),
+                        RestAuthFilter.caller(request).id(),
                         text(body.reason()));
         return ControllerSupport.as(request, () -> api.abandonSite(complete));
     }

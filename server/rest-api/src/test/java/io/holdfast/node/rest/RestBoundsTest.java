@@ -38,7 +38,7 @@ class RestBoundsTest {
                                 (_, _, _) -> {},
                                 (_, _) -> {},
                                 InstantSource.system(),
-                                PortalSessions.NONE);
+                                PortalSessionResolver.NONE);
                 HttpClient vera = TlsIdentity.pool(pki.operator("vera", "viewer"));
                 HttpClient ada = TlsIdentity.pool(pki.operator("ada", "administrator"))) {
             String api = "https://127.0.0.1:" + server.port() + "/api/v1/";

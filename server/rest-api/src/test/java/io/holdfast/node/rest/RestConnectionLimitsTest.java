@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.transport.tls.ConnectionLimiter;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.web.http.HttpConnections;
+import io.holdfast.web.http.HttpConnectionLimiter;
 import io.holdfast.web.http.TestListener;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
@@ -68,7 +68,7 @@ class RestConnectionLimitsTest {
                 (subject, kind, _) -> alarms.add(kind + " " + subject),
                 (_, _) -> {},
                 InstantSource.system(),
-                PortalSessions.NONE);
+                PortalSessionResolver.NONE);
     }
 
     @Test
@@ -130,7 +130,7 @@ class RestConnectionLimitsTest {
         TlsMaterial ada = pki.of(PeerIdentity.OPERATOR, "ada");
         List<Socket> open = new ArrayList<>();
         try (RestServer server = serve()) {
-            for (int i = 0; i < HttpConnections.MAX_OF_PEER; i++) {
+            for (int i = 0; i < HttpConnectionLimiter.MAX_OF_PEER; i++) {
                 open.add(connect(ada, server.port()));
                 assertThat(isAnswered(open.getLast())).isTrue();
             }

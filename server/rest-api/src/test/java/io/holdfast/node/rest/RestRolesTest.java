@@ -83,9 +83,9 @@ class RestRolesTest {
     }
 
     /** Knows one session, and lets nobody sign in. */
-    private PortalSessions portals() {
+    private PortalSessionResolver portals() {
         Identity owner = new TlsIdentity(pki.operator("olga", "data-owner"));
-        return new PortalSessions() {
+        return new PortalSessionResolver() {
             @Override
             public Optional<Identity> owner(String session) {
                 return Optional.of(owner).filter(_ -> session.equals(SESSION));
@@ -93,7 +93,7 @@ class RestRolesTest {
 
             @Override
             public PortalApi desk(String session) {
-                return PortalSessions.NONE.desk(session);
+                return PortalSessionResolver.NONE.desk(session);
             }
         };
     }

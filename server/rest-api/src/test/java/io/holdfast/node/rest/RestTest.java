@@ -65,7 +65,7 @@ class RestTest {
                         (subject, kind, message) -> ALARMS.add(kind + " " + subject),
                         (_, _) -> {},
                         InstantSource.system(),
-                        PortalSessions.NONE);
+                        PortalSessionResolver.NONE);
         operator = client(PKI.of("operator", "ada"));
     }
 
@@ -444,7 +444,7 @@ class RestTest {
                                 (_, _, _) -> {},
                                 (_, _) -> {},
                                 InstantSource.system(),
-                                PortalSessions.NONE))
+                                PortalSessionResolver.NONE))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("127.0.0.1:" + server.port())
                 .hasMessageContaining("listen.rest");

@@ -61,7 +61,7 @@ class SignedRequestTest {
                         (_, _, _) -> {},
                         (_, _) -> {},
                         InstantSource.system(),
-                        PortalSessions.NONE);
+                        PortalSessionResolver.NONE);
         d1 =
                 RestServer.start(
                         "127.0.0.1",
@@ -71,7 +71,7 @@ class SignedRequestTest {
                         (_, _, _) -> {},
                         (_, _) -> {},
                         InstantSource.system(),
-                        PortalSessions.NONE);
+                        PortalSessionResolver.NONE);
     }
 
     @AfterAll

@@ -9,7 +9,7 @@ import io.holdfast.node.init.UserAccount;
 import io.holdfast.node.signin.SignInService.SignedIn;
 import io.holdfast.standard.Deed;
 import io.holdfast.transport.join.JoinToken;
-import io.holdfast.web.page.SignInDenied;
+import io.holdfast.web.page.SignInDeniedException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -50,24 +50,24 @@ public final class AccountSelfService {
     }
 
     /** Whose link that is. Looking does not use it up. */
-    public String invited(String pass) throws SignInDenied {
+    public String invited(String pass) throws SignInDeniedException {
         return linked(pass).name();
     }
 
-    private UserSession linked(String pass) throws SignInDenied {
+    private UserSession linked(String pass) throws SignInDeniedException {
         signIns.requireRecord();
         UserSession session =
                 sessions.claim(AccountView.Way.LINK, pass)
                         .flatMap(sessions::opened)
                         .orElseThrow(() ->
-                                new SignInDenied(
+                                new SignInDeniedException(
                                         "This link is used, expired or incomplete. An administrator can create a new one: holdfast user set NAME --reset"));
         signIns.requireRightDoor(session.account);
         return session;
     }
 
     /** Chooses the first password, which ends the link. */
-    public SignedIn choose(String pass, String password) throws SignInDenied {
+    public SignedIn choose(String pass, String password) throws SignInDeniedException {
         UserSession session = linked(pass);
         SignedIn in = seal(session, strong(session, password), session.wallet);
         signIns.note(session.name(), "log in", Deed.Result.DONE, "link");
@@ -76,7 +76,7 @@ public final class AccountSelfService {
 
     /** Changes the password. */
     public SignedIn changePassword(UserSession session, String old, String next)
-            throws SignInDenied {
+            throws SignInDeniedException {
         prove(session, old);
         return seal(session, strong(session, next), session.wallet);
     }
@@ -93,12 +93,12 @@ public final class AccountSelfService {
 
     /** Makes a draft count, once the app has shown that it has it. */
     public SignedIn addFactor(UserSession session, String password, Draft draft, String code)
-            throws SignInDenied {
+            throws SignInDeniedException {
         if (session.wallet.factor().isPresent()) {
-            throw new SignInDenied("You have a second factor. Turn that off first.");
+            throw new SignInDeniedException("You have a second factor. Turn that off first.");
         }
         if (!code.matches("[\\d ]{6,8}")) {
-            throw new SignInDenied("Type the six digits that the app shows.");
+            throw new SignInDeniedException("Type the six digits that the app shows.");
         }
         prove(session, password);
         var _ = signIns.useCode(session.account, draft.factor(), code);
@@ -106,7 +106,8 @@ public final class AccountSelfService {
     }
 
     /** Turns the second factor off. It asks for no code: the session took one, which may have been the last spare one. */
-    public SignedIn removeFactor(UserSession session, String password) throws SignInDenied {
+    public SignedIn removeFactor(UserSession session, String password)
+            throws SignInDeniedException {
         prove(session, password);
         return seal(session, password, session.wallet.with(Optional.empty()));
     }
@@ -119,25 +120,27 @@ public final class AccountSelfService {
                 .count();
     }
 
-    private void prove(UserSession session, String password) throws SignInDenied {
+    private void prove(UserSession session, String password) throws SignInDeniedException {
         if (signIns.opener(session.mark, session.name(), Optional.of(session.account), password)
                 .isEmpty()) {
             signIns.note(
                     session.name(), "change own account", Deed.Result.REFUSED, "wrong password");
-            throw new SignInDenied("That is not your current password. Nothing was changed.");
+            throw new SignInDeniedException(
+                    "That is not your current password. Nothing was changed.");
         }
     }
 
-    private static String strong(UserSession session, String password) throws SignInDenied {
+    private static String strong(UserSession session, String password)
+            throws SignInDeniedException {
         Optional<String> weakness = UserAccount.weakness(session.name(), password);
         if (weakness.isPresent()) {
-            throw new SignInDenied(weakness.get());
+            throw new SignInDeniedException(weakness.get());
         }
         return password;
     }
 
     private SignedIn seal(UserSession session, String password, AccountSecrets secrets)
-            throws SignInDenied {
+            throws SignInDeniedException {
         UserAccount old = session.account;
         SealingKey opener = SealingKey.random(notes.random());
         UserAccount next =

@@ -1,6 +1,6 @@
 package io.holdfast.node.signin;
 
-import io.holdfast.web.page.SignInDenied;
+import io.holdfast.web.page.SignInDeniedException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -26,7 +26,7 @@ final class FailedAttemptCounter {
     }
 
     /** Begins a try, and says how many wrong ones were before it. @throws Denied when it is too early; that does not count */
-    synchronized int begin(String key, Instant now) throws SignInDenied {
+    synchronized int begin(String key, Instant now) throws SignInDeniedException {
         int wrong = wrong(key, now);
         counts.putLast(key, new Count(wrong + 1, now));
         if (counts.size() > KEYS) {
@@ -36,7 +36,7 @@ final class FailedAttemptCounter {
     }
 
     /** The same without beginning one. */
-    synchronized int wrong(String key, Instant now) throws SignInDenied {
+    synchronized int wrong(String key, Instant now) throws SignInDeniedException {
         Count count = counts.getOrDefault(key, new Count(0, now));
         Duration since = Duration.between(count.last(), now).abs();
         int wrong = since.compareTo(FORGOTTEN) > 0 ? 0 : count.wrong();
@@ -44,7 +44,7 @@ final class FailedAttemptCounter {
             long pause =
                     Math.min(LONGEST.toSeconds(), FIRST.toSeconds() << Math.min(wrong - free, 10));
             if (since.toSeconds() < pause) {
-                throw new SignInDenied(
+                throw new SignInDeniedException(
                         "Too many failed attempts. Try again in "
                                 + (pause - since.toSeconds())
                                 + " s, or at another node.",

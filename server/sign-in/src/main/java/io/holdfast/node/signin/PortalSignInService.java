@@ -8,20 +8,20 @@ import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.client.Identity;
-import io.holdfast.node.rest.PortalSessions;
+import io.holdfast.node.rest.PortalSessionResolver;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.auth.TlsIdentity;
-import io.holdfast.web.page.SignInDenied;
+import io.holdfast.web.page.SignInDeniedException;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Signs data owners in for portals: the key is opened here, and the portal gets a sealed session. Thread-safe; blocks. */
-public final class PortalSignInService implements PortalSessions {
+public final class PortalSignInService implements PortalSessionResolver {
     private final SessionManager sessions;
     private final SignInService signIns;
     private final AccountSelfService accounts;
-    private final SingleSignOn provider;
+    private final OidcSignInService provider;
     private final DisasterApi node;
     private final FeedApi feed;
 
@@ -34,7 +34,7 @@ public final class PortalSignInService implements PortalSessions {
                 new AccountSelfService(
                         signIns,
                         (session, change) -> session.client(rest).api().changeOwnAccount(change));
-        this.provider = new SingleSignOn(signIns);
+        this.provider = new OidcSignInService(signIns);
         this.node = node;
         this.feed = feed;
     }
@@ -54,13 +54,13 @@ public final class PortalSignInService implements PortalSessions {
     }
 
     private interface Attempt<T> {
-        T make() throws SignInDenied;
+        T make() throws SignInDeniedException;
     }
 
     private static <T> T judged(Attempt<T> attempt) {
         try {
             return attempt.make();
-        } catch (SignInDenied e) {
+        } catch (SignInDeniedException e) {
             throw ApiException.forbidden(e.getMessage().replace(", or at another node", ""), "");
         }
     }
@@ -96,7 +96,7 @@ public final class PortalSignInService implements PortalSessions {
                         "This node has not received the cluster state yet",
                         "Ask another one");
             }
-            return find(cookie).orElseThrow(PortalSessions::noSession);
+            return find(cookie).orElseThrow(PortalSessionResolver::noSession);
         }
 
         @Override
@@ -126,14 +126,14 @@ public final class PortalSignInService implements PortalSessions {
 
         @Override
         public Departure leave(Trip trip) {
-            SingleSignOn.Redirect to =
+            OidcSignInService.Redirect to =
                     judged(() -> provider.leave(trip.portal(), trip.back(), browser()));
             return new Departure(to.address(), to.trip());
         }
 
         @Override
         public Arrival arrive(Trip trip) {
-            SingleSignOn.Callback came =
+            OidcSignInService.Callback came =
                     judged(() ->
                             provider.arrive(trip.ticket(), trip.state(), trip.code(), browser()));
             return new Arrival(entry(came::in), came.back());

@@ -8,7 +8,7 @@ import io.holdfast.node.init.UserAccount;
 import io.holdfast.node.signin.SessionManager.Claim;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Letters;
-import io.holdfast.web.page.SignInDenied;
+import io.holdfast.web.page.SignInDeniedException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -78,7 +78,7 @@ public final class SignInService {
      * @param browser {@link SignedIn#browser} of an earlier time, or anything
      */
     public Step password(String typed, String password, InetAddress from, String browser)
-            throws SignInDenied {
+            throws SignInDeniedException {
         requireRecord();
         String name =
                 com.google.common.base.Ascii.truncate(
@@ -99,28 +99,29 @@ public final class SignInService {
             }
             SealingKey opener =
                     opener(source, name, account, password)
-                            .orElseThrow(() -> new SignInDenied("Name and password do not match."));
+                            .orElseThrow(() ->
+                                    new SignInDeniedException("Name and password do not match."));
             UserAccount own = account.orElseThrow();
             names.forget(name);
             return own.way() == Way.PASSWORD
                     ? admit(own, opener, "password")
                     : new NeedsCode(
                             notes.write(HALF, FOR_CODE, own.id().toString(), opener.print(), ""));
-        } catch (SignInDenied e) {
+        } catch (SignInDeniedException e) {
             throw refused(account, e);
         }
     }
 
-    void requireRecord() throws SignInDenied {
+    void requireRecord() throws SignInDeniedException {
         if (sessions.register.mbr().isEmpty()) {
-            throw new SignInDenied(
+            throw new SignInDeniedException(
                     "This node has not received the cluster state yet. Try again in some seconds, or at another node.");
         }
     }
 
     Optional<SealingKey> opener(
             String source, String name, Optional<UserAccount> account, String password)
-            throws SignInDenied {
+            throws SignInDeniedException {
         String salt = account.map(a -> a.field(UserAccount.DETAIL)).orElseGet(notes::fresh);
         return throttle.attempt(
                 source,
@@ -148,59 +149,62 @@ public final class SignInService {
     }
 
     /** Judges the code that follows a right password. */
-    public SignedIn code(String ticket, String code) throws SignInDenied {
+    public SignedIn code(String ticket, String code) throws SignInDeniedException {
         Claim half =
                 half(ticket)
-                        .orElseThrow(() -> new SignInDenied("That took too long. Sign in again."));
+                        .orElseThrow(() ->
+                                new SignInDeniedException("That took too long. Sign in again."));
         try {
             boolean spare = useCode(half.account(), factor(half).orElseThrow(), code);
             return admit(
                     half.account(),
                     half.opener(),
                     spare ? "password and a spare code" : "password and code");
-        } catch (SignInDenied e) {
+        } catch (SignInDeniedException e) {
             throw refused(Optional.of(half.account()), e);
         }
     }
 
     /** Uses a code up, and says whether it was a spare one. */
-    boolean useCode(UserAccount account, TotpFactor factor, String code) throws SignInDenied {
+    boolean useCode(UserAccount account, TotpFactor factor, String code)
+            throws SignInDeniedException {
         Instant now = notes.clock().instant();
         String salt = account.name() + " " + account.field(UserAccount.DETAIL);
         var _ = codes.begin(salt, now);
         TotpFactor.Use use =
                 factor.judge(code, now)
                         .orElseThrow(() ->
-                                new SignInDenied(
+                                new SignInDeniedException(
                                         "That code is wrong. If the next one fails too, check the clocks: at this node it is "
                                                 + LocalTime.ofInstant(now, ZoneOffset.UTC)
                                                         .truncatedTo(ChronoUnit.SECONDS)
                                                 + " UTC."));
         if (!sessions.spent.take(account, use.mark(), use.until())) {
-            throw new SignInDenied("That code was used already. Take the next one.");
+            throw new SignInDeniedException("That code was used already. Take the next one.");
         }
         codes.forget(salt);
         return use.until().equals(UsedTokenMarks.NEVER);
     }
 
-    void requireRightDoor(UserAccount account) throws SignInDenied {
+    void requireRightDoor(UserAccount account) throws SignInDeniedException {
         if (account.isOwner() != atPortal) {
-            throw new SignInDenied(
+            throw new SignInDeniedException(
                     atPortal
                             ? "The portal is for data owners alone."
                             : "Data owners sign in at the portal, and not here.");
         }
     }
 
-    SignedIn admit(UserAccount account, SealingKey opener, String how) throws SignInDenied {
+    SignedIn admit(UserAccount account, SealingKey opener, String how)
+            throws SignInDeniedException {
         requireRightDoor(account);
         if (sessions.spent.isFull(account)) {
-            throw new SignInDenied(
+            throw new SignInDeniedException(
                     "This account has signed in and out here too often today. Sign in at another node.");
         }
         SignedIn in = cookies(account, opener);
         if (sessions.find(in.session()).isEmpty()) {
-            throw new SignInDenied(
+            throw new SignInDeniedException(
                     "The certificate of "
                             + account.name()
                             + " is revoked, or not valid now. An administrator can check: holdfast user list");
@@ -236,7 +240,7 @@ public final class SignInService {
     }
 
     /** Never notes a name that nobody has: it may be a password. */
-    SignInDenied refused(Optional<UserAccount> account, SignInDenied why) {
+    SignInDeniedException refused(Optional<UserAccount> account, SignInDeniedException why) {
         note(
                 account.map(UserAccount::name).orElse(STRANGER),
                 LOG_IN,

@@ -1,6 +1,6 @@
 package io.holdfast.node.signin;
 
-import io.holdfast.web.page.SignInDenied;
+import io.holdfast.web.page.SignInDeniedException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -53,7 +53,7 @@ final class SignInThrottle {
 
     /** Tries a password; {@code guess} is empty for a wrong one. @throws Denied when it was not tried */
     <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> guess)
-            throws SignInDenied {
+            throws SignInDeniedException {
         String both = source + " " + name;
         begin(source, both);
         Optional<T> result = inTurn(path(source), guess);
@@ -68,27 +68,27 @@ final class SignInThrottle {
     }
 
     /** Counts nothing. @throws Denied when this source would have to wait */
-    void requireTurn(String source, String name) throws SignInDenied {
+    void requireTurn(String source, String name) throws SignInDeniedException {
         var _ = byName.wrong(source + " " + name, clock.instant());
         var _ = bySource.wrong(source, clock.instant());
     }
 
-    private synchronized void begin(String source, String both) throws SignInDenied {
+    private synchronized void begin(String source, String both) throws SignInDeniedException {
         var _ = byName.begin(both, clock.instant());
         try {
             var _ = bySource.begin(source, clock.instant());
-        } catch (SignInDenied e) {
+        } catch (SignInDeniedException e) {
             byName.takeBack(both);
             throw e;
         }
     }
 
     /** Does work with Argon2id for somebody who is signed in, when it is its turn. */
-    <T> T hash(Supplier<T> work) throws SignInDenied {
+    <T> T hash(Supplier<T> work) throws SignInDeniedException {
         return inTurn(path("signed in"), work);
     }
 
-    private <T> T inTurn(List<String> path, Supplier<T> work) throws SignInDenied {
+    private <T> T inTurn(List<String> path, Supplier<T> work) throws SignInDeniedException {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         synchronized (this) {
             line.add(turn, path);
@@ -99,7 +99,7 @@ final class SignInThrottle {
             }
         }
         if (!turn.completeOnTimeout(false, PATIENCE.toSeconds(), TimeUnit.SECONDS).join()) {
-            throw new SignInDenied(
+            throw new SignInDeniedException(
                     "Too many sign-ins at this node right now. Try again, or at another node.",
                     true);
         }

@@ -3,7 +3,7 @@ package io.holdfast.node.signin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.web.page.SignInDenied;
+import io.holdfast.web.page.SignInDeniedException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,13 +25,13 @@ class SignInThrottleTest {
     private boolean isJudged(String source, String name) {
         try {
             return throttle.attempt(source, name, Optional::empty).isEmpty();
-        } catch (SignInDenied e) {
+        } catch (SignInDeniedException e) {
             return false;
         }
     }
 
     @Test
-    void ofAThousandWrongPasswordsFewAreJudgedAndTheOwnerGetsIn() throws SignInDenied {
+    void ofAThousandWrongPasswordsFewAreJudgedAndTheOwnerGetsIn() throws SignInDeniedException {
         int judged = 0;
         for (int i = 0; i < 1_000; i++) {
             judged += isJudged("thief", "ada") ? 1 : 0;
@@ -43,17 +43,17 @@ class SignInThrottleTest {
     }
 
     @Test
-    void askingForItsTurnCountsNothing() throws SignInDenied {
+    void askingForItsTurnCountsNothing() throws SignInDeniedException {
         for (int i = 0; i < SignInThrottle.FREE; i++) {
             throttle.requireTurn("thief", "ada");
             assertThat(isJudged("thief", "ada")).isTrue();
         }
         assertThatThrownBy(() -> throttle.requireTurn("thief", "ada"))
-                .isInstanceOf(SignInDenied.class);
+                .isInstanceOf(SignInDeniedException.class);
     }
 
     @Test
-    void manyNamesAndAnOwnAccountGainNothing() throws SignInDenied {
+    void manyNamesAndAnOwnAccountGainNothing() throws SignInDeniedException {
         for (int i = 0; i < 30; i++) {
             assertThat(throttle.attempt("thief", "eve", () -> Optional.of("in"))).isPresent();
             assertThat(isJudged("thief", "user" + i)).isTrue();

@@ -1,6 +1,6 @@
 package io.holdfast.storage.grid;
 
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
@@ -24,7 +24,7 @@ public interface GridEngine {
             Map<String, String> hosts,
             Path work,
             ComputeGrid.Answers answers,
-            SecurityAlarms alarms);
+            SecurityAlarmSink alarms);
 
     /** Loads the engine, the first time. @throws IOException when it is not installed */
     static GridEngine load() throws IOException {

@@ -65,7 +65,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
         THROTTLED_CALL
     }
 
-    /** In a {@link BudgetFile}, the name of {@link #sent}. */
+    /** In a {@link ClientBudgetFile}, the name of {@link #sent}. */
     static final String SENT = "client";
 
     private final ClientBudgets all;

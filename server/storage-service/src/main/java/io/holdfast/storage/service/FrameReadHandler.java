@@ -38,13 +38,13 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
             Set.of(Purpose.RESTORE, Purpose.BACKUP, Purpose.REPLICATE);
 
     private final RequestContextCheck check;
-    private final SessionRegistry sessions;
+    private final StorageSessionRegistry sessions;
     private final ClientBudget budget;
     private final RequestTimeThrottle time;
     private final PeerIdentity peer;
     private final ServerCallStreamObserver<ReadReply> replies;
     private final ArrayDeque<ChunkId> wanted = new ArrayDeque<>();
-    private SessionRegistry.@Nullable Use use;
+    private StorageSessionRegistry.@Nullable Use use;
     private boolean halfClosed;
     private boolean ended;
     private boolean asked;
@@ -53,7 +53,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
 
     FrameReadHandler(
             RequestContextCheck check,
-            SessionRegistry sessions,
+            StorageSessionRegistry sessions,
             RequestTimeThrottle time,
             PeerIdentity peer,
             ServerCallStreamObserver<ReadReply> replies) {
@@ -89,7 +89,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
 
     private void begin(ReadRequest request) {
         check.acceptStale(request.getContext());
-        SessionRegistry.Use begun = sessions.use(request.getSession(), peer, PURPOSES);
+        StorageSessionRegistry.Use begun = sessions.use(request.getSession(), peer, PURPOSES);
         try {
             budget.acquire(Kind.READ_STREAMS, 1);
         } catch (RuntimeException e) {
@@ -120,7 +120,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
 
     private void pump() {
         try {
-            SessionRegistry.Use current = use;
+            StorageSessionRegistry.Use current = use;
             while (!ended && current != null && !wanted.isEmpty() && replies.isReady()) {
                 serve(current.session());
                 sessions.weigh(current.session());
@@ -140,7 +140,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
     }
 
     /** The content of a restore costs no server time: it may take as long as the disk needs. */
-    private void serve(SessionRegistry.Session session) throws IOException {
+    private void serve(StorageSessionRegistry.Session session) throws IOException {
         if (session.purpose == Purpose.RESTORE && !session.ticket.getNamesOnly()) {
             reply(session);
             return;
@@ -155,7 +155,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
     }
 
     /** Sends the next frames; also those before one that cannot be read. */
-    private void reply(SessionRegistry.Session session) throws IOException {
+    private void reply(StorageSessionRegistry.Session session) throws IOException {
         ReadReply.Builder reply = ReadReply.newBuilder();
         long began = System.nanoTime();
         int bytes = 0;
@@ -175,12 +175,12 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
         }
     }
 
-    private byte[] readNext(SessionRegistry.Session session) throws IOException {
+    private byte[] readNext(StorageSessionRegistry.Session session) throws IOException {
         if (Context.current().isCancelled()) {
             throw Status.CANCELLED.asRuntimeException(); // each frame may have to be fetched
         }
         if (session.ended()) {
-            throw SessionRegistry.ended(session.id); // nobody would release what a read pins
+            throw StorageSessionRegistry.ended(session.id); // nobody would release what a read pins
         }
         session.store.ahead(wanted);
         return session.store.read(wanted.remove());

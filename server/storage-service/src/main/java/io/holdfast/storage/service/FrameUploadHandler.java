@@ -10,8 +10,8 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PaddingFrame;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.common.SecurityAlarms;
-import io.holdfast.storage.client.PooledPutRequest;
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.storage.client.ParsedPutRequest;
 import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>However a stream ends, what it has appended is synced before its place is free for another one.
  */
-final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
+final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final long GATHER_BYTES = 4 << 20;
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
@@ -47,8 +47,8 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
 
     private final ChunkStore store;
     private final RequestContextCheck check;
-    private final SessionRegistry sessions;
-    private final SecurityAlarms alarms;
+    private final StorageSessionRegistry sessions;
+    private final SecurityAlarmSink alarms;
     private final ClientBudget budget;
     private final PeerIdentity peer;
     private final boolean agent;
@@ -56,7 +56,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private SessionRegistry.@Nullable Use use;
+    private StorageSessionRegistry.@Nullable Use use;
     private long appended;
     private long durable;
     private long told;
@@ -74,8 +74,8 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
     FrameUploadHandler(
             ChunkStore store,
             RequestContextCheck check,
-            SessionRegistry sessions,
-            SecurityAlarms alarms,
+            StorageSessionRegistry sessions,
+            SecurityAlarmSink alarms,
             PeerIdentity peer,
             ServerCallStreamObserver<PutReply> replies) {
         this.store = store;
@@ -95,7 +95,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
     }
 
     @Override
-    public void onNext(PooledPutRequest frames) {
+    public void onNext(ParsedPutRequest frames) {
         try {
             take(frames);
             frames.recycle(); // what is refused leaves nothing behind
@@ -105,7 +105,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
         }
     }
 
-    private void take(PooledPutRequest frames) throws IOException {
+    private void take(ParsedPutRequest frames) throws IOException {
         if (!frames.malformed.isEmpty()) {
             if (use != null) {
                 bar(use.session(), "A request is malformed: " + frames.malformed);
@@ -113,11 +113,11 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
             throw RpcErrors.refused(
                     "PutRequest is malformed: " + frames.malformed, "Correct the sender");
         }
-        SessionRegistry.Use current = use;
+        StorageSessionRegistry.Use current = use;
         if (current == null) {
             current = begin(frames);
         }
-        SessionRegistry.Session session = current.session();
+        StorageSessionRegistry.Session session = current.session();
         if (frames.sequence != appended + 1) {
             throw RpcErrors.refused(
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
@@ -132,7 +132,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
         }
         awaitOwnSync(bytes);
         if (session.ended()) {
-            throw SessionRegistry.ended(session.id);
+            throw StorageSessionRegistry.ended(session.id);
         }
         session.send(bytes, frameBytes);
         takeSpace(frames.count(), bytes);
@@ -193,7 +193,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
     }
 
     /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. */
-    private void requireFrames(SessionRegistry.Session session, PooledPutRequest frames)
+    private void requireFrames(StorageSessionRegistry.Session session, ParsedPutRequest frames)
             throws StoreException.Corrupt {
         for (int i = 0; i < frames.count(); i++) {
             Frame.Header header;
@@ -215,11 +215,11 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
         }
     }
 
-    private void bar(SessionRegistry.Session session, String what) {
+    private void bar(StorageSessionRegistry.Session session, String what) {
         if (agent) {
             alarms.raise(
                     peer.uri(),
-                    SecurityAlarms.NO_FRAME,
+                    SecurityAlarmSink.NO_FRAME,
                     "Job %s of client %s is no longer served by this storage. %s"
                             .formatted(
                                     sessions.bar(session),
@@ -254,14 +254,14 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
     }
 
     /** The first message says whose stream this is. Chunks are welcome in any epoch. */
-    private SessionRegistry.Use begin(PooledPutRequest frames) {
+    private StorageSessionRegistry.Use begin(ParsedPutRequest frames) {
         if (frames.context == null) {
             throw RpcErrors.refused(
                     "The first PutRequest of a stream has no context",
                     "Send context and session in the first message");
         }
         check.acceptStale(frames.context);
-        SessionRegistry.Use begun = sessions.use(frames.session, peer, PURPOSES);
+        StorageSessionRegistry.Use begun = sessions.use(frames.session, peer, PURPOSES);
         try {
             budget.acquire(Kind.WRITE_STREAMS, 1);
         } catch (RuntimeException e) {
@@ -307,7 +307,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
         }
     }
 
-    private void syncAll(SessionRegistry.Session session) {
+    private void syncAll(StorageSessionRegistry.Session session) {
         try {
             while (awaitWork()) {
                 syncOnce(session);
@@ -344,7 +344,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
         }
     }
 
-    private void syncOnce(SessionRegistry.Session session) throws IOException {
+    private void syncOnce(StorageSessionRegistry.Session session) throws IOException {
         long target;
         long bytes;
         lock.lock();

@@ -21,7 +21,7 @@ import io.holdfast.agent.proto.v1.SweepRequest;
 import io.holdfast.agent.proto.v1.VerifyReply;
 import io.holdfast.agent.proto.v1.VerifyRequest;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.standard.FormatException;
 import io.holdfast.transport.wire.RemoteException;
@@ -114,7 +114,7 @@ public final class GcClient {
     }
 
     /** The form on the wire. */
-    public static List<EndedJob> proto(EndedJobs ended) {
+    public static List<EndedJob> proto(EndedJobPieces ended) {
         return ended.pieces().entrySet().stream()
                 .map(job ->
                         EndedJob.newBuilder()
@@ -127,8 +127,8 @@ public final class GcClient {
                 .toList();
     }
 
-    /** The form on the wire of {@link EndedJobs#revoked}. */
-    public static List<RevokedClient> revoked(EndedJobs ended) {
+    /** The form on the wire of {@link EndedJobPieces#revoked}. */
+    public static List<RevokedClient> revoked(EndedJobPieces ended) {
         return ended.revoked().entrySet().stream()
                 .map(client ->
                         RevokedClient.newBuilder()
@@ -140,7 +140,7 @@ public final class GcClient {
 
     /** Orders a mark. @return how it ended; empty when it is in progress */
     public Optional<Work> mark(
-            UUID run, GcOrder order, Collection<ChunkId> expired, EndedJobs ended)
+            UUID run, GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended)
             throws RemoteException {
         MarkRequest request =
                 MarkRequest.newBuilder()

@@ -26,7 +26,7 @@ import io.holdfast.agent.proto.v1.SweepRequest;
 import io.holdfast.agent.proto.v1.VerifyReply;
 import io.holdfast.agent.proto.v1.VerifyRequest;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.gc.GcEffect;
@@ -35,7 +35,7 @@ import io.holdfast.chunk.gc.GcPlan;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.ErrorText;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -130,7 +130,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             UUID cluster,
             Function<Epoch, Local> local,
             InstantSource clock,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         this.store = store;
         this.verifier = verifier;
         this.sessions = sessions;
@@ -228,7 +228,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                     UUID run = WireCodec.uuid(request.getRun(), "run id");
                     Set<ChunkId> expired =
                             new HashSet<>(WireCodec.chunkIds(request.getExpired(), MAX_IDS));
-                    EndedJobs ended = ended(request.getEndedList(), request.getRevokedList());
+                    EndedJobPieces ended = ended(request.getEndedList(), request.getRevokedList());
                     return work(
                             run, () -> mark(run, order(epoch, request.getOrder()), expired, ended));
                 });
@@ -251,7 +251,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 });
     }
 
-    private static EndedJobs ended(List<EndedJob> jobs, List<RevokedClient> revoked) {
+    private static EndedJobPieces ended(List<EndedJob> jobs, List<RevokedClient> revoked) {
         Map<UUID, Optional<ChunkId>> pieces = new HashMap<>();
         for (EndedJob job : jobs) {
             pieces.put(
@@ -260,7 +260,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                             ? Optional.empty()
                             : Optional.of(WireCodec.chunkId(job.getPiece())));
         }
-        return new EndedJobs(
+        return new EndedJobPieces(
                 pieces,
                 revoked.stream()
                         .collect(
@@ -287,7 +287,8 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 pins);
     }
 
-    private CollectedWork mark(UUID run, GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
+    private CollectedWork mark(
+            UUID run, GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
             throws IOException {
         GcEffect effect;
         try {
@@ -464,7 +465,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             GcPlan.Fate unknown =
                     new GcPlan.Fate(
                             request.getUnknown().getStays(), request.getUnknown().getReason());
-            EndedJobs ended = ended(request.getEndedList(), request.getRevokedList());
+            EndedJobPieces ended = ended(request.getEndedList(), request.getRevokedList());
             GcPlan plan =
                     store.explain(
                             order(epoch, request.getOrder()),

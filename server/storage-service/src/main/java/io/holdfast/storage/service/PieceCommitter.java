@@ -12,8 +12,8 @@ import io.holdfast.agent.proto.v1.ProveShareRequest;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.PoolShareProof;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.chunk.PoolShareVerifier;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.storage.service.ClientBudget.Exclusive;
@@ -31,14 +31,14 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/** Commits a piece at a storage: alone, or with the other members of its pool ({@link PoolCommit}). Thread-safe. */
+/** Commits a piece at a storage: alone, or with the other members of its pool ({@link PoolCommitCoordinator}). Thread-safe. */
 final class PieceCommitter {
     /** Pieces that one question has a member walk. An agent names its last part, and the last backups of its sources. */
     private static final int MOST_WALKED = 8;
 
     private final String self;
     private final RequestContextCheck check;
-    private final SessionRegistry sessions;
+    private final StorageSessionRegistry sessions;
     private final PieceTicketCheck orders;
     private final LongSupplier nanoClock;
     private final InFlightCommits proofs = new InFlightCommits();
@@ -48,8 +48,8 @@ final class PieceCommitter {
     PieceCommitter(
             String self,
             RequestContextCheck check,
-            SessionRegistry sessions,
-            SecurityAlarms alarms,
+            StorageSessionRegistry sessions,
+            SecurityAlarmSink alarms,
             LongSupplier nanoClock) {
         this.self = self;
         this.check = check;
@@ -86,7 +86,7 @@ final class PieceCommitter {
      *
      * @param ticket as it was signed: a client need not send its map
      */
-    void admit(SessionRegistry.Session session, TicketBody ticket) {
+    void admit(StorageSessionRegistry.Session session, TicketBody ticket) {
         boolean single = ticket.getPool().isEmpty() && session.ticket.getPool().isEmpty();
         try {
             if (writes(session.purpose, session.ticket)) {
@@ -116,12 +116,12 @@ final class PieceCommitter {
     }
 
     /** Which of these pieces a backup can build on. In a pool, those of which this member has all that it would be sent. */
-    BitSet know(SessionRegistry.Session session, List<ChunkId> pieces, List<String> absent)
+    BitSet know(StorageSessionRegistry.Session session, List<ChunkId> pieces, List<String> absent)
             throws IOException {
         BitSet known = session.store.know(pieces);
         if (!session.ticket.getPool().isEmpty()) {
             var question =
-                    new PoolShareProof.Request(
+                    new PoolShareVerifier.Request(
                             share(session, absent), UUID.randomUUID(), new BitSet());
             Map<ChunkId, Boolean> walked = new HashMap<>();
             for (int i = known.nextSetBit(0); i >= 0; i = known.nextSetBit(i + 1)) {
@@ -137,7 +137,7 @@ final class PieceCommitter {
     }
 
     /** Asked at each step of a walk; so it also ends one that no client waits for any more. */
-    private Predicate<ChunkId> share(SessionRegistry.Session session, List<String> absent) {
+    private Predicate<ChunkId> share(StorageSessionRegistry.Session session, List<String> absent) {
         if (absent.size() >= PoolMap.MAX_MEMBERS || absent.contains(self)) {
             throw RpcErrors.refused(
                     "Storage " + self + " is asked, and is said to be left out",
@@ -148,7 +148,7 @@ final class PieceCommitter {
         Context call = session.purpose == Purpose.BACKUP ? Context.current() : Context.ROOT;
         return id -> {
             if (session.ended()) {
-                throw SessionRegistry.ended(session.id);
+                throw StorageSessionRegistry.ended(session.id);
             }
             if (call.isCancelled()) {
                 throw Status.CANCELLED.asRuntimeException();
@@ -162,20 +162,20 @@ final class PieceCommitter {
                 request.getProveOnly()
                         ? check.acceptStale(request.getContext())
                         : check.accept(request.getContext());
-        try (SessionRegistry.Use use =
+        try (StorageSessionRegistry.Use use =
                 sessions.use(
                         request.getSession(), PeerIdentity.current(), StorageService.WRITING)) {
             return commit(request, use.session());
         }
     }
 
-    private CommitPieceReply commit(CommitPieceRequest request, SessionRegistry.Session session)
-            throws IOException {
+    private CommitPieceReply commit(
+            CommitPieceRequest request, StorageSessionRegistry.Session session) throws IOException {
         session.commit(nanoClock.getAsLong());
         PieceHeader piece = orders.requireFitting(request.getFrame(), session);
         if (!session.ticket.getPool().isEmpty()) {
-            PoolCommit commit =
-                    new PoolCommit(
+            PoolCommitCoordinator commit =
+                    new PoolCommitCoordinator(
                             self, seat, session, request, asked -> answer(asked, session, piece));
             // Each holds the answers of all members while it waits for the slowest.
             StorageService.Call<CommitPieceReply> run =
@@ -211,12 +211,12 @@ final class PieceCommitter {
                     "See: holdfast storage pool",
                     null);
         }
-        try (SessionRegistry.Use use =
+        try (StorageSessionRegistry.Use use =
                 sessions.use(
                         request.getSession(),
                         PeerIdentity.parse(request.getSender()),
                         StorageService.WRITING)) {
-            SessionRegistry.Session session = use.session();
+            StorageSessionRegistry.Session session = use.session();
             if (!session.ticket.getPool().equals(request.getPool())) {
                 throw RpcErrors.refused(
                         "The sessions of one commit have different maps", "Correct the sender");
@@ -227,10 +227,10 @@ final class PieceCommitter {
     }
 
     private ProveShareReply answer(
-            ProveShareRequest request, SessionRegistry.Session session, PieceHeader piece)
+            ProveShareRequest request, StorageSessionRegistry.Session session, PieceHeader piece)
             throws IOException {
         if (session.ended()) {
-            throw SessionRegistry.ended(session.id);
+            throw StorageSessionRegistry.ended(session.id);
         }
         if (request.getStay()) {
             return ProveShareReply.getDefaultInstance();
@@ -241,11 +241,11 @@ final class PieceCommitter {
             return ProveShareReply.getDefaultInstance();
         }
         var question =
-                new PoolShareProof.Request(
+                new PoolShareVerifier.Request(
                         share(session, request.getAbsentList()),
                         WireCodec.uuid(request.getSalt(), "salt"),
                         WireCodec.bits(request.getTell()));
-        PoolShareProof.Answer answer =
+        PoolShareVerifier.Answer answer =
                 session.walk(() -> session.store.prove(piece.root(), question));
         return ProveShareReply.newBuilder()
                 .setMissing(WireCodec.bytes(answer.missing()))

@@ -8,7 +8,7 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
@@ -23,14 +23,14 @@ final class PieceTicketCheck {
     /** Of a PIECE frame: what its agent adds to what was ordered, keys and counts. */
     private static final int MAX_ADDED_BYTES = 8192;
 
-    private final SecurityAlarms alarms;
+    private final SecurityAlarmSink alarms;
 
-    PieceTicketCheck(SecurityAlarms alarms) {
+    PieceTicketCheck(SecurityAlarmSink alarms) {
         this.alarms = alarms;
     }
 
     /** Reads it, or refuses. */
-    PieceHeader requireFitting(ByteString frame, SessionRegistry.Session session) {
+    PieceHeader requireFitting(ByteString frame, StorageSessionRegistry.Session session) {
         boolean backup = session.purpose == Purpose.BACKUP;
         if (backup) {
             requireSmall(frame.size(), session.ticket.getFields());
@@ -56,7 +56,7 @@ final class PieceTicketCheck {
     }
 
     /** Nobody commits in another's name: a piece says of itself what its ticket says. */
-    private void requireOrdered(PieceHeader piece, SessionRegistry.Session session) {
+    private void requireOrdered(PieceHeader piece, StorageSessionRegistry.Session session) {
         TicketBody ticket = session.ticket;
         PieceFields fields = ticket.getFields();
         CatalogRecord record = piece.record();
@@ -83,7 +83,7 @@ final class PieceTicketCheck {
                             + " from "
                             + session.peer
                             + ": its ticket is for another piece";
-            alarms.raise(session.peer.uri(), SecurityAlarms.TICKET, message);
+            alarms.raise(session.peer.uri(), SecurityAlarmSink.TICKET, message);
             throw RpcErrors.refused(message, "Commit the piece as it was ordered");
         }
     }

@@ -2,7 +2,7 @@ package io.holdfast.storage.service;
 
 import io.grpc.Context;
 import io.grpc.Status;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.storage.service.ClientBudget.Exclusive;
 import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -17,7 +17,7 @@ import java.util.function.LongConsumer;
  *
  * @param pause returns after so many nanoseconds
  */
-record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarms alarms, LongConsumer pause) {
+record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarmSink alarms, LongConsumer pause) {
     /** The most that one call is charged: an honest manifest may take an hour to walk, but not repeatedly. */
     private static final long LONGEST_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -62,7 +62,7 @@ record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarms alarms, LongCon
             if (!budget.allows(Kind.SERVER_TIME, 0) && budget.isAlarmDue()) {
                 alarms.raise(
                         peer.uri(),
-                        SecurityAlarms.BUSY,
+                        SecurityAlarmSink.BUSY,
                         budget.refusal(Kind.SERVER_TIME)
                                 + ". It is served one call at a time, and after other clients");
             }

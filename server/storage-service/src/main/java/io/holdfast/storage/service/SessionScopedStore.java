@@ -8,7 +8,7 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PaddingFrame;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.PoolShareProof;
+import io.holdfast.chunk.PoolShareVerifier;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Collection;
@@ -37,7 +37,8 @@ interface SessionScopedStore {
     byte[] read(ChunkId id) throws IOException;
 
     /** In a pool: this member's part of the proof of a piece. */
-    PoolShareProof.Answer prove(ChunkId root, PoolShareProof.Request question) throws IOException;
+    PoolShareVerifier.Answer prove(ChunkId root, PoolShareVerifier.Request question)
+            throws IOException;
 
     /** In a pool: appends and syncs a PIECE frame that all members have proved. */
     void keep(byte[] pieceFrame) throws IOException;
@@ -94,10 +95,10 @@ interface SessionScopedStore {
             }
 
             @Override
-            public PoolShareProof.Answer prove(ChunkId root, PoolShareProof.Request question)
+            public PoolShareVerifier.Answer prove(ChunkId root, PoolShareVerifier.Request question)
                     throws IOException {
                 store.sync();
-                return PoolShareProof.walk(root, store.frames(session), question);
+                return PoolShareVerifier.walk(root, store.frames(session), question);
             }
 
             @Override
@@ -209,7 +210,7 @@ interface SessionScopedStore {
         private void requireOpen() {
             UUID session = ended;
             if (session != null) {
-                throw SessionRegistry.ended(session);
+                throw StorageSessionRegistry.ended(session);
             }
         }
 
@@ -260,7 +261,7 @@ interface SessionScopedStore {
         }
 
         @Override
-        public PoolShareProof.Answer prove(ChunkId root, PoolShareProof.Request question)
+        public PoolShareVerifier.Answer prove(ChunkId root, PoolShareVerifier.Request question)
                 throws IOException {
             return view().prove(root, question);
         }

@@ -37,12 +37,12 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.storage.client.BufferPool;
-import io.holdfast.storage.client.PooledPutRequest;
+import io.holdfast.storage.client.ParsedPutRequest;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.service.ClientBudget.Exclusive;
 import io.holdfast.storage.service.ClientBudget.Kind;
@@ -116,8 +116,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private final EpochNamespace namespace;
     private final RequestContextCheck check;
     private final JobTickets tickets;
-    private final SecurityAlarms alarms;
-    final SessionRegistry sessions;
+    private final SecurityAlarmSink alarms;
+    final StorageSessionRegistry sessions;
     private final PieceCommitter commits;
     private final ClientBudgets budgets;
     private final RequestTimeThrottle time;
@@ -138,7 +138,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
             StorageLimits limits,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         this(store, guard, tls, deviceIps, limits, alarms, System::nanoTime);
     }
 
@@ -153,7 +153,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
             EpochGuard guard,
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
-            SecurityAlarms alarms) {
+            SecurityAlarmSink alarms) {
         return new StorageService(
                 view,
                 guard,
@@ -171,7 +171,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
             StorageLimits limits,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             LongSupplier nanoClock) {
         this(store, guard, tls, deviceIps, limits, alarms, nanoClock, EpochNamespace.PRODUCTION);
     }
@@ -182,7 +182,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
             StorageLimits limits,
-            SecurityAlarms alarms,
+            SecurityAlarmSink alarms,
             LongSupplier nanoClock,
             EpochNamespace namespace) {
         this.store = store;
@@ -202,7 +202,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                         Instant.now());
         this.time = new RequestTimeThrottle(budgets, alarms, LockSupport::parkNanos);
         this.sessions =
-                new SessionRegistry(
+                new StorageSessionRegistry(
                         budgets,
                         limits.sessionIdle().toNanos(),
                         nanoClock,
@@ -224,7 +224,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
 
     /** Persists clients' and jobs' upload totals in a file, and loads them from it. Call before serving. */
     public void remembersIn(Path file) {
-        BudgetFile sent = new BudgetFile(file, sessions);
+        ClientBudgetFile sent = new ClientBudgetFile(file, sessions);
         sent.load();
         budgets.recount();
         save = sent::save;
@@ -283,9 +283,9 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     @Override
     public ServerServiceDefinition bindService() {
         ServerServiceDefinition generated = new Unary().bindService();
-        MethodDescriptor<PooledPutRequest, PutReply> put =
+        MethodDescriptor<ParsedPutRequest, PutReply> put =
                 StorageGrpc.getPutMethod().toBuilder(
-                                PooledPutRequest.marshaller(buffers),
+                                ParsedPutRequest.marshaller(buffers),
                                 StorageGrpc.getPutMethod().getResponseMarshaller())
                         .build();
         ServerServiceDefinition.Builder builder =
@@ -298,7 +298,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         return builder.addMethod(put, ServerCalls.asyncBidiStreamingCall(this::put)).build();
     }
 
-    private StreamObserver<PooledPutRequest> put(StreamObserver<PutReply> replies) {
+    private StreamObserver<ParsedPutRequest> put(StreamObserver<PutReply> replies) {
         return new FrameUploadHandler(
                 store,
                 check,
@@ -353,12 +353,12 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                     replies,
                     () -> {
                         check.acceptStale(request.getContext());
-                        try (SessionRegistry.Use use =
+                        try (StorageSessionRegistry.Use use =
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), BACKUPS)) {
                             List<ChunkId> pieces =
                                     WireCodec.chunkIds(request.getPieces(), JobTickets.MAX_PIECES);
-                            SessionRegistry.Session session = use.session();
+                            StorageSessionRegistry.Session session = use.session();
                             BitSet known =
                                     session.walk(() ->
                                             commits.know(session, pieces, request.getAbsentList()));
@@ -375,7 +375,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                     replies,
                     () -> {
                         check.acceptStale(request.getContext());
-                        try (SessionRegistry.Use use =
+                        try (StorageSessionRegistry.Use use =
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), WRITING)) {
                             List<ChunkId> ids =
@@ -473,7 +473,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         }
     }
 
-    private static HaveReply have(SessionRegistry.Session session, List<ChunkId> ids)
+    private static HaveReply have(StorageSessionRegistry.Session session, List<ChunkId> ids)
             throws IOException {
         BitSet missing = session.store.missing(ids);
         HaveReply.Builder reply =
@@ -541,7 +541,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                                     "Say BACKUP, RESTORE or REPLICATE");
                 };
         RequestContextCheck.Accepted accepted = check.accept(request.getContext());
-        SessionRegistry.Session session =
+        StorageSessionRegistry.Session session =
                 sessions.open(
                         peer,
                         purpose,

@@ -33,7 +33,7 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.memory.MemoryChunkStore;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
@@ -309,8 +309,8 @@ class CompromisedAgentTest extends StorageContract {
             epoch.set(made);
             refused(() -> evil().status(), ErrorDetail.Code.REFUSED);
         }
-        assertAlarm(SecurityAlarms.IMPOSSIBLE_EPOCH);
-        assertAlarm(SecurityAlarms.FOREIGN_EPOCH);
+        assertAlarm(SecurityAlarmSink.IMPOSSIBLE_EPOCH);
+        assertAlarm(SecurityAlarmSink.FOREIGN_EPOCH);
         epoch.set(new Epoch(5_000, Site.DR));
         refused(() -> client(PeerIdentity.NODE, "d1").status(), ErrorDetail.Code.REFUSED);
         epoch.set(TWO);
@@ -348,7 +348,7 @@ class CompromisedAgentTest extends StorageContract {
         for (Ticket ticket : bad) {
             refused(() -> open(ticket), ErrorDetail.Code.UNAUTHORIZED);
         }
-        assertAlarm(SecurityAlarms.TICKET);
+        assertAlarm(SecurityAlarmSink.TICKET);
         refused(() -> open(backupTicket(1, "evil").setEndMicros(1)), ErrorDetail.Code.REFUSED);
         assertThat(service.openSessions()).isZero();
     }
@@ -369,7 +369,7 @@ class CompromisedAgentTest extends StorageContract {
         StorageClient evil = evil();
         putAll(evil, session, other.below());
         refused(() -> evil.commitPiece(session, other.header()), ErrorDetail.Code.REFUSED);
-        assertAlarm(SecurityAlarms.TICKET);
+        assertAlarm(SecurityAlarmSink.TICKET);
         assertThat(store.holds(TestFrames.id(other.header()))).isFalse();
     }
 
@@ -441,7 +441,7 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = open(backupTicket(1, "evil"));
         StorageClient evil = evil();
         byte[] another = TestFrames.piece(2, 1, 100).header();
-        for (int i = 0; i < SessionRegistry.FEW_COMMITS; i++) {
+        for (int i = 0; i < StorageSessionRegistry.FEW_COMMITS; i++) {
             assertThat(refused(() -> evil.commitPiece(session, another), ErrorDetail.Code.REFUSED))
                     .hasMessageNotContaining("commits");
         }
@@ -571,11 +571,12 @@ class CompromisedAgentTest extends StorageContract {
     void itOpensNoMoreSessionsThanAJobNeeds() throws Exception {
         StorageClient evil = evil();
         Ticket ticket = sign(backupTicket(1, "evil"));
-        for (int i = 0; i < SessionRegistry.MAX_OPENED; i++) {
+        for (int i = 0; i < StorageSessionRegistry.MAX_OPENED; i++) {
             evil.closeSession(evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket));
         }
         assertThat(refused(() -> open(ticket), ErrorDetail.Code.REFUSED))
-                .hasMessageContaining("has opened " + SessionRegistry.MAX_OPENED + " sessions");
+                .hasMessageContaining(
+                        "has opened " + StorageSessionRegistry.MAX_OPENED + " sessions");
         open(backupTicket(2, "evil"), new UUID(8, 2));
     }
 
@@ -764,7 +765,7 @@ class CompromisedAgentTest extends StorageContract {
                 .isInstanceOf(RemoteException.Unavailable.class)
                 .hasMessageContaining(
                         "No sessions left for this client at the storage: it may have 4 of the storage's 8");
-        assertAlarm(SecurityAlarms.TICKET);
+        assertAlarm(SecurityAlarmSink.TICKET);
         StorageClient evil = evil();
         List<StorageClient.PutStream> streams = new ArrayList<>();
         for (int i = 0; i < 2; i++) {

@@ -11,14 +11,14 @@ import io.holdfast.agent.proto.v1.FateGroup;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.GcPlan;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
-import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
@@ -54,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 class GcServiceTest {
     private static final Epoch ONE = new Epoch(1, Site.LOCAL);
     private static final Epoch TWO = new Epoch(2, Site.DR);
-    private static final SecurityAlarms NOBODY_TOLD = (_, _, _) -> {};
+    private static final SecurityAlarmSink NOBODY_TOLD = (_, _, _) -> {};
     private static final UUID NOBODY = new UUID(7, 7);
     private static final TestPki PKI = new TestPki();
     private static final GcStanding CALM =
@@ -156,7 +156,7 @@ class GcServiceTest {
     }
 
     private GcClient.Work mark(Set<ChunkId> expired) throws Exception {
-        return leader.mark(UUID.randomUUID(), order(), expired, EndedJobs.NONE).orElseThrow();
+        return leader.mark(UUID.randomUUID(), order(), expired, EndedJobPieces.NONE).orElseThrow();
     }
 
     private GcClient.Work sweep(GcStanding standing) throws Exception {
@@ -167,8 +167,8 @@ class GcServiceTest {
     void whatAJobLeftBehindGoesWithItsEnd() throws Exception {
         ChunkId left = put(1);
         ChunkId reported = put(2);
-        EndedJobs ended =
-                new EndedJobs(
+        EndedJobPieces ended =
+                new EndedJobPieces(
                         Map.of(
                                 new UUID(8, 1),
                                 Optional.empty(),
@@ -209,7 +209,8 @@ class GcServiceTest {
                         whole.rootKey());
         assertThat(store.commitPiece(NOBODY, part.frame())).isEmpty();
         store.release(NOBODY);
-        EndedJobs ended = new EndedJobs(Map.of(), Map.of(TestFrames.CLIENT, Long.MAX_VALUE));
+        EndedJobPieces ended =
+                new EndedJobPieces(Map.of(), Map.of(TestFrames.CLIENT, Long.MAX_VALUE));
         List<ExplainReply> lines = new ArrayList<>();
         leader.explain(
                 ExplainRequest.newBuilder()
@@ -230,7 +231,10 @@ class GcServiceTest {
         assertThat(first.frames()).isEqualTo(7);
         assertThat(sweep(CALM).outcome()).isEqualTo("WAITS");
         UUID run = UUID.randomUUID();
-        assertThat(leader.mark(run, order(), Set.of(gone), EndedJobs.NONE).orElseThrow().frames())
+        assertThat(
+                        leader.mark(run, order(), Set.of(gone), EndedJobPieces.NONE)
+                                .orElseThrow()
+                                .frames())
                 .isZero();
         CollectorStatusReply status = leader.status(List.of(gone, stays));
         assertThat(GcClient.last(status).map(GcClient.Work::run)).contains(run);
@@ -295,7 +299,8 @@ class GcServiceTest {
     @Test
     void onlyNodesOrder() {
         GcClient agent = new GcClient(channel(PeerIdentity.AGENT), this::context);
-        assertThatThrownBy(() -> agent.mark(UUID.randomUUID(), order(), Set.of(), EndedJobs.NONE))
+        assertThatThrownBy(
+                        () -> agent.mark(UUID.randomUUID(), order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(RemoteException.Refused.class);
     }
 
@@ -318,7 +323,11 @@ class GcServiceTest {
     void clocksThatDisagreeAreRefused() throws Exception {
         put(1);
         assertThat(
-                        leader.mark(UUID.randomUUID(), order(600_000), Set.of(), EndedJobs.NONE)
+                        leader.mark(
+                                        UUID.randomUUID(),
+                                        order(600_000),
+                                        Set.of(),
+                                        EndedJobPieces.NONE)
                                 .orElseThrow()
                                 .reasons())
                 .singleElement()
@@ -395,8 +404,8 @@ class GcServiceTest {
     void aRepeatedOrderIsDoneOnce() throws Exception {
         ChunkId gone = put(1);
         UUID run = UUID.randomUUID();
-        var first = leader.mark(run, order(), Set.of(gone), EndedJobs.NONE);
-        assertThat(leader.mark(run, order(), Set.of(gone), EndedJobs.NONE)).isEqualTo(first);
+        var first = leader.mark(run, order(), Set.of(gone), EndedJobPieces.NONE);
+        assertThat(leader.mark(run, order(), Set.of(gone), EndedJobPieces.NONE)).isEqualTo(first);
         assertThat(leader.status(List.of()).getRunsList())
                 .singleElement()
                 .matches(r -> r.getConfirmedBy() == 0);

@@ -14,7 +14,7 @@ import io.holdfast.node.signin.SignInService;
 import io.holdfast.node.signin.UserSession;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.web.page.ErrorPages;
-import io.holdfast.web.page.SignInDenied;
+import io.holdfast.web.page.SignInDeniedException;
 import io.holdfast.web.page.SignInForms;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -94,7 +94,7 @@ public final class ConsoleAuthenticator implements SessionResolver {
 
     /** What a form asks for. */
     interface Attempt {
-        HttpResponse<?> make() throws SignInDenied;
+        HttpResponse<?> make() throws SignInDeniedException;
     }
 
     /** Makes an attempt in the name of the browser's address; {@code again} shows its form with what went wrong. */
@@ -104,7 +104,7 @@ public final class ConsoleAuthenticator implements SessionResolver {
                 .during(() -> {
                     try {
                         return attempt.make();
-                    } catch (SignInDenied e) {
+                    } catch (SignInDeniedException e) {
                         return again.apply(e.getMessage())
                                 .status(
                                         e.isEarly()

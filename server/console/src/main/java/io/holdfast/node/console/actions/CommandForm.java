@@ -4,10 +4,10 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.cli.CommandFormSpec;
-import io.holdfast.node.cli.CommandInvocation;
+import io.holdfast.node.cli.FilledCommandForm;
 import io.holdfast.node.cli.FormField;
 import io.holdfast.node.console.ConsoleRequest;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -76,7 +76,7 @@ public record CommandForm(
                     .distinct()
                     .forEach(type -> known.put(type, names.apply(type)));
             if (offer.edits()) {
-                ResourceKind kind = offer.kind().orElseThrow();
+                EditableResourceType kind = offer.kind().orElseThrow();
                 resources.apply(kind.type().word()).stream()
                         .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
                         .forEach(r -> was.putAll(present(kind, r)));
@@ -133,7 +133,7 @@ public record CommandForm(
     }
 
     /** What a resource has, by the keys of a form. */
-    public static Map<String, String> present(ResourceKind kind, ResourceView resource) {
+    public static Map<String, String> present(EditableResourceType kind, ResourceView resource) {
         Map<String, String> words = kind.words(resource.toResource());
         Map<String, String> present = new HashMap<>();
         kind.fields()
@@ -163,11 +163,11 @@ public record CommandForm(
     /** The command so far, with a word in capitals for what it still lacks. */
     public static String line(CommandFormSpec offer, Map<String, String> values) {
         Map<String, String> whole = new HashMap<>(values);
-        new CommandInvocation(offer, values)
+        new FilledCommandForm(offer, values)
                 .missing()
                 .forEach(i ->
                         whole.put(i.key(), i.label().toUpperCase(Locale.ROOT).replace(' ', '_')));
-        return new CommandInvocation(offer, whole).line();
+        return new FilledCommandForm(offer, whole).line();
     }
 
     /** The fields that are sent while somebody types, with commas between: no secret and no file. */

@@ -2,7 +2,7 @@ package io.holdfast.node.console.actions;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.cli.CommandFormSpec;
-import io.holdfast.node.cli.CommandInvocation;
+import io.holdfast.node.cli.FilledCommandForm;
 import io.holdfast.node.cli.FormField;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
@@ -98,7 +98,7 @@ public record CommandPage(
             run.await(Duration.ofSeconds(1));
             return visit.go(run.address(back(visit)));
         }
-        CommandInvocation invocation = new CommandInvocation(offer, sent(visit, offer));
+        FilledCommandForm invocation = new FilledCommandForm(offer, sent(visit, offer));
         try {
             return commands.show(
                     visit, invocation, confirmation(visit, invocation, commands), back(visit));
@@ -117,7 +117,7 @@ public record CommandPage(
 
     /** It counts for what the person was told the costs of: where a field has changed since, the command asks again. */
     private static String confirmation(
-            ConsoleRequest visit, CommandInvocation invocation, CommandRunner commands) {
+            ConsoleRequest visit, FilledCommandForm invocation, CommandRunner commands) {
         String told = visit.field("confirms");
         boolean same =
                 told.isEmpty()

@@ -3,7 +3,7 @@ package io.holdfast.node.console.admin;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
@@ -37,7 +37,7 @@ public record KeysPage(
         record.apply(Resource.Type.CLIENT)
                 .forEach(c ->
                         keys.merge(
-                                c.info().getOrDefault("domainKey", ClusterInit.DOMAIN_KEY),
+                                c.info().getOrDefault("domainKey", ClusterFolderCreator.DOMAIN_KEY),
                                 1,
                                 Integer::sum));
         return new KeysPage(
@@ -74,7 +74,7 @@ public record KeysPage(
 
     /** Whether a key can be removed. */
     public boolean isSpare(String key) {
-        return keys.getOrDefault(key, 0) == 0 && !key.equals(ClusterInit.DOMAIN_KEY);
+        return keys.getOrDefault(key, 0) == 0 && !key.equals(ClusterFolderCreator.DOMAIN_KEY);
     }
 
     /** When an invitation ends. */

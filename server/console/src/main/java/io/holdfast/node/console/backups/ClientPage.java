@@ -16,9 +16,9 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
-import io.holdfast.web.model.BackupChoices;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
+import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.page.PageFormat;
 import io.holdfast.web.page.PageLinks;
 import java.time.LocalDate;
@@ -40,8 +40,8 @@ public record ClientPage(
         HistoryView history,
         Resource resource,
         ClientView plan,
-        OptionalSection<CatalogApi.PieceList> points,
-        OptionalSection<List<HoldView>> holds,
+        OptionalPageSection<CatalogApi.PieceList> points,
+        OptionalPageSection<List<HoldView>> holds,
         List<JobSearchApi.Row> jobs) {
     private static final int FIRST_POINTS = 8;
     private static final int JOBS = 5;
@@ -75,8 +75,8 @@ public record ClientPage(
                         .orElseThrow(none)
                         .toResource(),
                 api.clients().stream().filter(c -> c.id().equals(id)).findFirst().orElseThrow(none),
-                OptionalSection.of(() -> api.listPieces(older)),
-                OptionalSection.of(api::holds),
+                OptionalPageSection.of(() -> api.listPieces(older)),
+                OptionalPageSection.of(api::holds),
                 api
                         .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))
                         .rows()
@@ -142,7 +142,7 @@ public record ClientPage(
 
     /** Where a point is. */
     public String where(PieceView point) {
-        if (BackupChoices.isGone(point)) {
+        if (RestorePointChoices.isGone(point)) {
             return Letters.lower(point.state());
         }
         if (isCopied(point) && !isAtBoth(point)) {

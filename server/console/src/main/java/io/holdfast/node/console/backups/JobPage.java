@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  */
 public record JobPage(
         JobSearchApi.Course course,
-        OptionalSection<JobView> detail,
+        OptionalPageSection<JobView> detail,
         boolean hasTwoSites,
         Predicate<Permission> may) {
     private static final int LINES = 80;
@@ -75,8 +75,8 @@ public record JobPage(
         JobSearchApi.Course course =
                 visit.recent("course " + id, live, api -> api.jobCourse(id)).value();
         Row job = course.job();
-        OptionalSection<JobView> detail =
-                OptionalSection.of(() ->
+        OptionalPageSection<JobView> detail =
+                OptionalPageSection.of(() ->
                         visit.recent(
                                         "job " + id + job.outcome(),
                                         JobLabels.runs(job) ? live : Duration.ofMinutes(1),

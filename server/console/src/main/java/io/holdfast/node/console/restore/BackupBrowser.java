@@ -10,8 +10,8 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.TimeParser;
-import io.holdfast.web.model.BackupChoices;
-import io.holdfast.web.model.RestoreJobStep;
+import io.holdfast.web.model.RestoreJobPageModel;
+import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.model.RestoreSelection;
 import java.io.IOException;
 import java.time.Instant;
@@ -22,13 +22,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Fetches the data for the first two restore steps. An unreachable agent or catalog is reported on the page. One per request. */
-record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache grants) {
+record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantCache grants) {
 
-    FindStep find() {
+    RestoreSearchPage find() {
         String pattern = visit.field("q").strip();
         String client = visit.field("client").strip();
         try {
-            return new FindStep(
+            return new RestoreSearchPage(
                     clients,
                     pattern,
                     client,
@@ -41,10 +41,10 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache
                                                     false,
                                                     client.isEmpty() ? null : client,
                                                     null,
-                                                    RestoreJobStep.ROWS)),
+                                                    RestoreJobPageModel.ROWS)),
                     null);
         } catch (ApiException e) {
-            return new FindStep(clients, pattern, client, null, e);
+            return new RestoreSearchPage(clients, pattern, client, null, e);
         }
     }
 
@@ -52,7 +52,7 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache
     PieceView newest() {
         String client = visit.field("client").strip();
         String day = visit.field("day");
-        return BackupChoices.best(backups(listed(client, day.isEmpty() ? null : endOf(day))))
+        return RestorePointChoices.best(backups(listed(client, day.isEmpty() ? null : endOf(day))))
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -69,7 +69,8 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache
 
     private CatalogApi.PieceList listed(String client, @Nullable Long until) {
         return visit.api()
-                .listPieces(new Requests.PieceFilter(client, RestoreJobStep.ROWS, true, until));
+                .listPieces(
+                        new Requests.PieceFilter(client, RestoreJobPageModel.ROWS, true, until));
     }
 
     private static List<PieceView> backups(CatalogApi.PieceList listed) {
@@ -78,7 +79,7 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache
                 .toList();
     }
 
-    BrowseStep browse(PieceView piece) throws IOException {
+    RestoreBrowsePage browse(PieceView piece) throws IOException {
         String path = visit.field("path").startsWith("/") ? visit.field("path") : piece.root();
         String via = visit.field("via").strip();
         List<EntryView> entries = List.of();
@@ -95,8 +96,8 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache
         if (backups.stream().noneMatch(other -> other.piece().equals(piece.piece()))) {
             backups = backups(listed(piece.client().toString(), piece.backupTime().micros()));
         }
-        int skip = Math.clamp(RestorePages.number(visit, "skip"), 0, entries.size());
-        return new BrowseStep(
+        int skip = Math.clamp(RestorePageController.number(visit, "skip"), 0, entries.size());
+        return new RestoreBrowsePage(
                 clients,
                 piece,
                 path,

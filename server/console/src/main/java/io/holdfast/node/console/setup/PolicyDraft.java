@@ -4,9 +4,9 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.cli.CommandInvocation;
+import io.holdfast.node.cli.FilledCommandForm;
 import io.holdfast.node.console.actions.CommandForm;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.ResourceFields;
@@ -54,9 +54,9 @@ public record PolicyDraft(
             Map<String, String> changes,
             LocalDate today,
             Function<Requests.Changes, ForecastView> leader) {
-        Map<String, String> was = CommandForm.present(ResourceKind.POLICY, stored);
+        Map<String, String> was = CommandForm.present(EditableResourceType.POLICY, stored);
         ResourceView wanted = stored;
-        for (var field : ResourceKind.POLICY.fields()) {
+        for (var field : EditableResourceType.POLICY.fields()) {
             String value = changes.get(field.option().substring(2));
             if (value != null) {
                 wanted =
@@ -158,12 +158,12 @@ public record PolicyDraft(
     }
 
     /** What saving runs. */
-    public CommandInvocation command() {
+    public FilledCommandForm command() {
         Map<String, String> values =
                 new HashMap<>(
                         changes.isEmpty() ? Map.of("retention", value("retention")) : changes);
         values.put("0", name);
-        return CommandInvocation.of("policy set", values);
+        return FilledCommandForm.of("policy set", values);
     }
 
     /** What the button says. */

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.CommandFormSpec;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.Rights;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +19,7 @@ class CommandFormTest {
     private static final CommandFormSpec SET = CommandFormSpec.find("client set").orElseThrow();
     private static final ResourceView DB1 =
             ResourceView.of(
-                    ResourceKind.CLIENT.resource(
+                    EditableResourceType.CLIENT.resource(
                             new UUID(1, 1),
                             "db1",
                             Map.of(

@@ -16,7 +16,7 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.web.model.RestoreJobStep;
+import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePlan;
 import io.holdfast.web.model.RestoreSelection;
 import java.util.Collections;
@@ -29,7 +29,7 @@ class RestoreStepsTest {
     private static final RestorableClients NONE = new RestorableClients(List.of(), false);
 
     private static RestorePlan plan(String place, String folder, String... names) {
-        return new DestinationStep(
+        return new RestoreDestinationPage(
                         NONE,
                         new RestoreSelection(HOME, folder, List.of(names)),
                         place,
@@ -40,7 +40,7 @@ class RestoreStepsTest {
     }
 
     /** As a node plans the dry run, and as an agent words its outcome. */
-    private static RestoreJobStep tried(RestorePlan plan, long replaced, long free) {
+    private static RestoreJobPageModel tried(RestorePlan plan, long replaced, long free) {
         Requests.Restore asked = plan.request(true, null, null);
         CatalogRecord row =
                 new CatalogRecord(
@@ -99,7 +99,8 @@ class RestoreStepsTest {
                         null,
                         List.of(new JobView.Pair(output, output)),
                         List.of());
-        return new RestoreJobStep(job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
+        return new RestoreJobPageModel(
+                job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
     }
 
     @Test
@@ -115,8 +116,8 @@ class RestoreStepsTest {
 
     @Test
     void nothingIsOverwrittenWithoutAWarningAndTheClustersName() {
-        RestoreJobStep harmful = tried(plan("replace", "/home"), 2, 900);
-        RestoreJobStep harmless = tried(plan("replace", "/home"), 0, 900);
+        RestoreJobPageModel harmful = tried(plan("replace", "/home"), 2, 900);
+        RestoreJobPageModel harmless = tried(plan("replace", "/home"), 0, 900);
 
         assertThat(harmful.button()).isEqualTo("Restore 1,202 files, overwrite 2");
         assertThatThrownBy(() -> harmful.agreed(false)).hasMessageContaining("overwrites");
@@ -145,7 +146,7 @@ class RestoreStepsTest {
                         0,
                         List.of(new FoundView.Gap("hr", FoundView.Cause.SILENT, "away")));
 
-        assertThat(new FindStep(NONE, "x", "", silent, null).title())
+        assertThat(new RestoreSearchPage(NONE, "x", "", silent, null).title())
                 .isEqualTo("Nothing called x in what could be searched");
     }
 
@@ -158,8 +159,8 @@ class RestoreStepsTest {
         assertThat(listing("/home/a", 100, 50).range()).isEqualTo("51 to 100 of 100 items");
     }
 
-    private static BrowseStep listing(String path, int entries, int skip) {
-        return new BrowseStep(
+    private static RestoreBrowsePage listing(String path, int entries, int skip) {
+        return new RestoreBrowsePage(
                 NONE,
                 HOME,
                 path,

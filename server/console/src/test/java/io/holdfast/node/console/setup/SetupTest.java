@@ -11,7 +11,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ParsedClientCache;
 import io.holdfast.node.init.AgentPublicKey;
-import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
@@ -37,10 +37,13 @@ class SetupTest {
 
     private final List<ResourceView> record = new ArrayList<>();
     private final ResourceView gold =
-            add(ResourceKind.POLICY, "gold", Map.of("retention", "P30D, monthly 12", "rpo", "3h"));
+            add(
+                    EditableResourceType.POLICY,
+                    "gold",
+                    Map.of("retention", "P30D, monthly 12", "rpo", "3h"));
     private final ResourceView db1 =
             add(
-                    ResourceKind.CLIENT,
+                    EditableResourceType.CLIENT,
                     "db1",
                     Map.of(
                             "address",
@@ -55,19 +58,19 @@ class SetupTest {
                             "all"));
 
     SetupTest() {
-        add(ResourceKind.SCHEDULE, "nightly", Map.of("cron", "30 1 * * *"));
+        add(EditableResourceType.SCHEDULE, "nightly", Map.of("cron", "30 1 * * *"));
         add(
-                ResourceKind.GROUP,
+                EditableResourceType.GROUP,
                 "all",
                 Map.of("schedule", "nightly", "policy", "gold", "device", "disk"));
         add(
-                ResourceKind.DEVICE,
+                EditableResourceType.DEVICE,
                 "disk",
                 Map.of("ip", "10.0.0.2", "storage", "10.0.0.1:6543", "location", "/b"));
-        add(ResourceKind.REPLICATION, "10.0.0.1:6543", Map.of("remote", "10.5.0.1:3456"));
+        add(EditableResourceType.REPLICATION, "10.0.0.1:6543", Map.of("remote", "10.5.0.1:3456"));
     }
 
-    private ResourceView add(ResourceKind kind, String name, Map<String, String> words) {
+    private ResourceView add(EditableResourceType kind, String name, Map<String, String> words) {
         record.add(
                 ResourceView.of(
                         kind.resource(
@@ -174,7 +177,10 @@ class SetupTest {
         assertThat(
                         PolicySummaries.when(
                                 ScheduleResource.of(
-                                        add(ResourceKind.SCHEDULE, "s", Map.of("cron", cron))
+                                        add(
+                                                        EditableResourceType.SCHEDULE,
+                                                        "s",
+                                                        Map.of("cron", cron))
                                                 .toResource())))
                 .isEqualTo(words);
     }
@@ -186,8 +192,8 @@ class SetupTest {
         assertThat(lacking.rows().getFirst().users()).containsExactly("device disk");
         assertThat(lacking.attempt("").says()).startsWith("Refused").contains("10.0.0.2");
 
-        add(ResourceKind.REPLICATION, "10.0.0.2", Map.of("remote", "10.5.0.1"));
-        add(ResourceKind.REPLICATION, "10.0.0.3", Map.of("remote", "10.5.0.3"));
+        add(EditableResourceType.REPLICATION, "10.0.0.2", Map.of("remote", "10.5.0.1"));
+        add(EditableResourceType.REPLICATION, "10.0.0.3", Map.of("remote", "10.5.0.3"));
         ReplicationTable whole = ReplicationTable.of(this::ofType, new ParsedClientCache());
         assertThat(whole.gaps()).isEmpty();
         assertThat(whole.rows()).extracting(ReplicationTable.Row::clients).containsExactly(1, 1, 0);
@@ -239,14 +245,16 @@ class SetupTest {
                                                                 new SecureRandom())
                                                         .getPublic())
                                         .print());
-        ClientOnboarding.Line line = new ClientOnboarding.Line("client/db1/local", "echo", "");
+        ClientOnboardingProgress.Line line =
+                new ClientOnboardingProgress.Line("client/db1/local", "echo", "");
         assertThat(
-                        ClientOnboarding.agents(keyed, List.of(line.invitation()), List.of(line))
+                        ClientOnboardingProgress.agents(
+                                        keyed, List.of(line.invitation()), List.of(line))
                                 .getFirst())
-                .isEqualTo(new ClientOnboarding.Agent("local", "10.0.0.9", false, line));
-        assertThat(ClientOnboarding.agents(keyed, List.of(), List.of(line)))
+                .isEqualTo(new ClientOnboardingProgress.Agent("local", "10.0.0.9", false, line));
+        assertThat(ClientOnboardingProgress.agents(keyed, List.of(), List.of(line)))
                 .containsExactly(
-                        new ClientOnboarding.Agent("local", "10.0.0.9", true, null),
-                        new ClientOnboarding.Agent("dr", "10.5.0.9", false, null));
+                        new ClientOnboardingProgress.Agent("local", "10.0.0.9", true, null),
+                        new ClientOnboardingProgress.Agent("dr", "10.5.0.9", false, null));
     }
 }

@@ -1,0 +1,326 @@
+package io.holdfast.catalog;
+
+import io.holdfast.catalog.proto.v1.AddHistoryReply;
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.HistorySum;
+import io.holdfast.catalog.proto.v1.ReadHistoryReply;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
+import io.holdfast.catalog.proto.v1.StoreFill;
+import io.micronaut.data.jdbc.runtime.JdbcOperations;
+import java.nio.ByteBuffer;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The tables {@code history_*}, in SQL that both databases understand. Callers bring the transaction. */
+final class BackupHistoryTables {
+    /** What one run counts at most: agents tell the number, and no sum may run over. */
+    private static final long MOST_BYTES = 1L << 47;
+
+    private static final String SUMS =
+            "SUM(outcome BETWEEN 3 AND 6), SUM(outcome IN (5, 6)), SUM(outcome IN (3, 5)), SUM(outcome = 2),"
+                    + " SUM(outcome = 0), SUM(outcome = 1), SUM(stored_bytes)";
+
+    private static final String PIECES =
+            """
+            SELECT c.client_id, c.pieces, n.piece_id, n.backup_time, n.size_bytes, c.bytes
+            FROM (SELECT client_id, COUNT(*) AS pieces, SUM(size_bytes * 1.0) AS bytes FROM piece p
+              WHERE @ AND NOT EXISTS (SELECT 1 FROM piece_tombstone t WHERE t.piece_id = p.piece_id) GROUP BY client_id) c
+            JOIN piece n ON n.piece_id = (
+                SELECT p.piece_id FROM piece p WHERE p.client_id = c.client_id
+                AND NOT EXISTS (SELECT 1 FROM piece_tombstone t WHERE t.piece_id = p.piece_id)
+                ORDER BY p.backup_time DESC, p.piece_id DESC LIMIT 1)
+            """;
+
+    private final JdbcOperations jdbc;
+
+    BackupHistoryTables(JdbcOperations jdbc) {
+        this.jdbc = jdbc;
+    }
+
+    private interface Row<T> {
+        T of(ResultSet row) throws SQLException;
+    }
+
+    /** Refuses what does not fit into the tables. */
+    static void check(AddHistoryRequest news) throws CatalogException.Refused {
+        boolean fits =
+                Math.max(news.getRunsCount(), news.getFillsCount()) <= CatalogDatabase.MAX_BATCH
+                        && news.getRunsList().stream()
+                                .allMatch(run ->
+                                        isId(run.getClient())
+                                                && isId(run.getJob())
+                                                && run.getOutcome()
+                                                        != HistoryRun.Outcome.UNRECOGNIZED)
+                        && news.getFillsList().stream()
+                                .allMatch(fill -> fill.getStore().length() <= 300);
+        if (!fits) {
+            throw new CatalogException.Refused(
+                    "History with too many entries, or with a wrong id, outcome or store",
+                    "Send it as catalog.proto says");
+        }
+    }
+
+    private static boolean isId(String text) {
+        try {
+            return UUID.fromString(text).toString().equals(text);
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** Takes what is news, and sums up the days again that it belongs to. */
+    AddHistoryReply add(AddHistoryRequest news) {
+        Set<List<Object>> changed = new HashSet<>();
+        long seq = query("SELECT MAX(seq) FROM history_run", row -> row.getLong(1)).getFirst();
+        for (HistoryRun run : news.getRunsList()) {
+            long day = BackupHistoryStore.day(run.getMicros());
+            if (!exists(
+                    "history_run WHERE epoch_day = ? AND client_id = ? AND job_id = ? AND outcome >= ?",
+                    day,
+                    run.getClient(),
+                    run.getJob(),
+                    run.getOutcomeValue())) {
+                update(
+                        "REPLACE INTO history_run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                        day,
+                        run.getClient(),
+                        run.getJob(),
+                        run.getMicros(),
+                        run.getOutcomeValue(),
+                        Math.clamp(run.getStoredBytes(), 0L, MOST_BYTES),
+                        digest(run),
+                        Math.clamp(run.getMillis(), 0L, MOST_BYTES),
+                        Math.clamp(run.getBytes(), 0L, MOST_BYTES),
+                        ++seq);
+                changed.add(List.of(day, run.getClient()));
+            }
+        }
+        for (List<Object> dayAndClient : changed) {
+            update(
+                    "REPLACE INTO history_day SELECT epoch_day, client_id, "
+                            + SUMS
+                            + ", SUM(digest) FROM history_run WHERE epoch_day = ? AND client_id = ?"
+                            + " GROUP BY epoch_day, client_id",
+                    dayAndClient.toArray());
+        }
+        for (StoreFill fill : news.getFillsList()) {
+            long day = BackupHistoryStore.day(fill.getMicros());
+            if (!exists(
+                    "history_store WHERE epoch_day = ? AND store = ? AND look_time <= ?",
+                    day,
+                    fill.getStore(),
+                    fill.getMicros())) {
+                update(
+                        "REPLACE INTO history_store VALUES (?, ?, ?, ?)",
+                        day,
+                        fill.getStore(),
+                        fill.getMicros(),
+                        fill.getUsedBytes());
+            }
+        }
+        return AddHistoryReply.getDefaultInstance();
+    }
+
+    private static long digest(HistoryRun run) {
+        return Integer.toUnsignedLong(
+                ByteBuffer.wrap(CatalogCodec.hash(run.getJob() + run.getOutcomeValue())).getInt());
+    }
+
+    /** Answers all but the question for pieces, which {@link PieceCountCache} does. */
+    ReadHistoryReply.Builder read(ReadHistoryRequest asked) {
+        ReadHistoryReply.Builder reply = ReadHistoryReply.newBuilder();
+        long day = asked.getDay();
+        return switch (asked.getQuestionCase()) {
+            case QUESTION_NOT_SET, PIECES -> reply;
+            case DIGESTS ->
+                    reply.putAllDigests(
+                            numbers(
+                                    "SELECT epoch_day, SUM(digest) FROM history_day WHERE epoch_day >= ?"
+                                            + " GROUP BY epoch_day",
+                                    row -> row.getLong(1),
+                                    day));
+            case SUMS ->
+                    reply.addAllSums(sums("SELECT * FROM history_day WHERE epoch_day = ?", day));
+            case SUMS_OF_CLIENT ->
+                    reply.addAllSums(
+                            ofClients(
+                                    day,
+                                    Stream.concat(
+                                                    Stream.of(asked.getSumsOfClient()),
+                                                    asked.getOnlyList().stream())
+                                            .toList()));
+            case SUMS_SINCE_MICROS ->
+                    reply.addAllSums(since(asked.getSumsSinceMicros(), asked.getOnlyList()));
+            case RUNS_AFTER_SEQ ->
+                    reply.addAllRuns(learnt(asked.getRunsAfterSeq(), asked.getOnlyList()));
+            case RUNS_AFTER -> reply.addAllRuns(runs(day, asked.getRunsAfter()));
+            case FILLS -> reply.addAllFills(fills(day));
+        };
+    }
+
+    private List<HistorySum> ofClients(long firstDay, List<String> clients) {
+        return sums(
+                "SELECT * FROM history_day WHERE epoch_day >= ? AND client_id IN " + marks(clients),
+                values(clients, firstDay));
+    }
+
+    private List<HistorySum> since(long micros, List<String> only) {
+        return sums(
+                "SELECT MIN(epoch_day), client_id, "
+                        + SUMS
+                        + " FROM history_run WHERE epoch_day IN (?, ?) AND run_time >= ?"
+                        + (only.isEmpty() ? "" : " AND client_id IN " + marks(only))
+                        + " GROUP BY client_id",
+                values(
+                        only,
+                        BackupHistoryStore.day(micros),
+                        BackupHistoryStore.day(micros) + 1,
+                        micros));
+    }
+
+    /** The runs of a client are found by its days: they have no index of their own. */
+    private List<HistoryRun> learnt(long after, List<String> only) {
+        return query(
+                (only.isEmpty()
+                                ? "SELECT * FROM history_run r WHERE r.seq > ?"
+                                : "SELECT r.* FROM history_day d CROSS JOIN history_run r WHERE r.seq + 0 > ?"
+                                        + " AND r.epoch_day = d.epoch_day AND r.client_id = d.client_id AND d.client_id IN "
+                                        + marks(only))
+                        + " ORDER BY r.seq LIMIT "
+                        + CatalogDatabase.MAX_BATCH,
+                row -> run(row).setSeq(row.getLong(10)).build(),
+                values(only, after));
+    }
+
+    private static String marks(List<String> clients) {
+        return "(?" + ", ?".repeat(clients.size() - 1) + ")";
+    }
+
+    private static Object[] values(List<String> last, Object... first) {
+        return Stream.concat(Stream.of(first), last.stream()).toArray();
+    }
+
+    private static HistoryRun.Builder run(ResultSet row) throws SQLException {
+        return HistoryRun.newBuilder()
+                .setClient(row.getString(2))
+                .setJob(row.getString(3))
+                .setMicros(row.getLong(4))
+                .setOutcomeValue(row.getInt(5))
+                .setStoredBytes(row.getLong(6))
+                .setMillis(row.getLong(8))
+                .setBytes(row.getLong(9));
+    }
+
+    private List<HistorySum> sums(String sql, Object... values) {
+        return query(
+                sql,
+                row ->
+                        HistorySum.newBuilder()
+                                .setDay(row.getLong(1))
+                                .setClient(row.getString(2))
+                                .setGood(row.getLong(3))
+                                .setAtBoth(row.getLong(4))
+                                .setWarned(row.getLong(5))
+                                .setFailed(row.getLong(6))
+                                .setMissed(row.getLong(7))
+                                .setCancelled(row.getLong(8))
+                                .setStoredBytes(row.getLong(9))
+                                .build(),
+                values);
+    }
+
+    private List<HistoryRun> runs(long day, HistoryRun after) {
+        return query(
+                "SELECT * FROM history_run WHERE epoch_day = ? AND client_id >= ?"
+                        + " AND (client_id > ? OR job_id > ?) ORDER BY client_id, job_id LIMIT "
+                        + CatalogDatabase.MAX_BATCH,
+                row -> run(row).build(),
+                day,
+                after.getClient(),
+                after.getClient(),
+                after.getJob());
+    }
+
+    private List<StoreFill> fills(long day) {
+        return query(
+                "SELECT * FROM history_store WHERE epoch_day >= ? ORDER BY epoch_day, store",
+                row ->
+                        StoreFill.newBuilder()
+                                .setStore(row.getString(2))
+                                .setMicros(row.getLong(3))
+                                .setUsedBytes(row.getLong(4))
+                                .build(),
+                day);
+    }
+
+    /** Counts the pieces without a tombstone. Their sizes are summed as decimals: clients report them, and integers could overflow. */
+    List<ClientPieces> pieces(Optional<String> client) {
+        String whose = client.isPresent() ? "p.client_id = ?" : "1 = 1";
+        Object[] values = client.stream().toArray();
+
+        return query(
+                PIECES.replace("@", whose),
+                row ->
+                        ClientPieces.newBuilder()
+                                .setClient(row.getString(1))
+                                .setPieces(row.getLong(2))
+                                .setNewestId(row.getString(3))
+                                .setNewestMicros(row.getLong(4))
+                                .setNewestBytes(row.getLong(5))
+                                .setTotalBytes((long) row.getDouble(6))
+                                .build(),
+                values);
+    }
+
+    /** The second column of each row, by its key. */
+    private <K> Map<K, Long> numbers(String sql, Row<K> key, Object... values) {
+        return query(sql, row -> Map.entry(key.of(row), row.getLong(2)), values).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    private boolean exists(String where, Object... values) {
+        return !query("SELECT 1 FROM " + where, _ -> true, values).isEmpty();
+    }
+
+    private <T> List<T> query(String sql, Row<T> reader, Object... values) {
+        return jdbc.execute(connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql);
+                    ResultSet rows = bound(statement, values).executeQuery()) {
+                List<T> found = new ArrayList<>();
+                while (rows.next()) {
+                    found.add(reader.of(rows));
+                }
+                return found;
+            }
+        });
+    }
+
+    private void update(String sql, Object... values) {
+        var _ =
+                jdbc.execute(connection -> {
+                    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                        return bound(statement, values).executeUpdate();
+                    }
+                });
+    }
+
+    private static PreparedStatement bound(PreparedStatement statement, Object... values)
+            throws SQLException {
+        for (int i = 0; i < values.length; i++) {
+            statement.setObject(i + 1, values[i]);
+        }
+        return statement;
+    }
+}

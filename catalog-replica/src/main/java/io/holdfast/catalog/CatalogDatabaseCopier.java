@@ -1,0 +1,220 @@
+package io.holdfast.catalog;
+
+import io.holdfast.chunk.Frame;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/**
+ * Migrates a catalog to another SQLite or MariaDB database: all rows and its identity, so that replication continues where it was.
+ * Needs exclusive use of both databases. Time is linear in the rows; memory is constant.
+ *
+ * <p>The copy is one transaction, verified by reading it back. The caller then switches to the new database, and the old one keeps
+ * its rows under a new identity (SCHEMA.md, rule 5). A migration interrupted before the switch may be repeated.
+ */
+public final class CatalogDatabaseCopier {
+    /** Every table of the schema; one that another refers to stands before it. */
+    static final List<String> TABLES =
+            List.of(
+                    "piece",
+                    "piece_optional",
+                    "piece_tombstone",
+                    "outbox",
+                    "repl_applied",
+                    "repl_aside",
+                    "history_run",
+                    "history_day",
+                    "history_store",
+                    "fence");
+
+    private static final int BATCH = 1_000;
+
+    private CatalogDatabaseCopier() {}
+
+    /** Makes the new database the one that is used, durably. */
+    @FunctionalInterface
+    public interface Turn {
+        /** Called once, when it has every row. */
+        void take() throws IOException;
+    }
+
+    /** The rows of a table in any order: how many, and the sum of their hashes. */
+    private record Sum(long rows, BigInteger hashes) {}
+
+    private interface RowConsumer {
+        void take(List<Object> row) throws SQLException;
+    }
+
+    /**
+     * Moves it.
+     *
+     * @param to empty, or left by the same move when it broke off
+     * @param progress told how far it is, in words
+     * @return how many rows each table has
+     * @throws IOException what failed, and which of the two databases is in use
+     */
+    public static Map<String, Long> move(
+            CatalogDatabaseConfig from,
+            CatalogDatabaseConfig to,
+            Consumer<String> progress,
+            Turn turn)
+            throws IOException {
+        String next = "The old database is intact, and still in use; repeat the move.";
+        try (CatalogDatabase old = CatalogDatabase.open(from);
+                CatalogDatabase fresh = CatalogDatabase.open(to);
+                Connection source = old.connection();
+                Connection target = fresh.connection()) {
+            if (old.incarnation().equals(fresh.incarnation())) {
+                requireTwo(source, target, to);
+            } else {
+                requireEmpty(target, to);
+            }
+            Map<String, Long> rows = copy(source, target, progress);
+            turn.take();
+            next =
+                    "The new database has every row, and is in use. Delete the old one: it must not be used again.";
+            update(source, "UPDATE fence SET database_id = '" + UUID.randomUUID() + "'");
+            return rows;
+        } catch (SQLException e) {
+            throw new IOException(
+                    "Moving " + from + " to " + to + " failed: " + e.getMessage() + ". " + next, e);
+        }
+    }
+
+    /** Two addresses may lead to one database: then what is written to the one shows in the other. */
+    private static void requireTwo(Connection source, Connection target, CatalogDatabaseConfig to)
+            throws SQLException, IOException {
+        Sum before = read(source, "fence", _ -> {});
+        update(target, "UPDATE fence SET transactions = transactions + 1");
+        if (!read(source, "fence", _ -> {}).equals(before)) {
+            throw new IOException("The catalog is in " + to + " already; nothing was moved.");
+        }
+    }
+
+    private static void requireEmpty(Connection target, CatalogDatabaseConfig to)
+            throws SQLException, IOException {
+        for (String table : TABLES) {
+            if (!table.equals("fence") && read(target, table, _ -> {}).rows() > 0) {
+                throw new IOException(
+                        "Nothing was moved: "
+                                + to
+                                + " has rows in table "
+                                + table
+                                + ". Name an empty database.");
+            }
+        }
+    }
+
+    private static Map<String, Long> copy(
+            Connection source, Connection target, Consumer<String> progress) throws SQLException {
+        Map<String, Long> rows = new LinkedHashMap<>();
+        target.setAutoCommit(false); // the pool rolls back what is closed without a commit
+        for (String table : TABLES.reversed()) {
+            update(target, "DELETE FROM " + table);
+        }
+        for (String table : TABLES) {
+            Sum sent = copy(source, target, table, progress);
+            progress.accept("Table " + table + ": comparing " + sent.rows() + " rows");
+            if (!read(target, table, _ -> {}).equals(sent)) {
+                throw new SQLException("table " + table + " does not read back as it was written");
+            }
+            rows.put(table, sent.rows());
+        }
+        target.commit();
+        return rows;
+    }
+
+    private static Sum copy(
+            Connection source, Connection target, String table, Consumer<String> progress)
+            throws SQLException {
+        String marks;
+        try (Statement query = source.createStatement();
+                ResultSet none = query.executeQuery("SELECT * FROM " + table + " LIMIT 0")) {
+            marks =
+                    String.join(
+                            ", ", Collections.nCopies(none.getMetaData().getColumnCount(), "?"));
+        }
+        try (PreparedStatement insert =
+                target.prepareStatement("INSERT INTO " + table + " VALUES (" + marks + ")")) {
+            AtomicLong count = new AtomicLong();
+            Sum sum =
+                    read(
+                            source,
+                            table,
+                            row -> {
+                                for (int i = 0; i < row.size(); i++) {
+                                    insert.setObject(i + 1, row.get(i));
+                                }
+                                insert.addBatch();
+                                if (count.incrementAndGet() % BATCH == 0) {
+                                    insert.executeBatch();
+                                    progress.accept(
+                                            "Table " + table + ": " + count + " rows copied");
+                                }
+                            });
+            insert.executeBatch();
+            return sum;
+        }
+    }
+
+    private static Sum read(Connection database, String table, RowConsumer taker)
+            throws SQLException {
+        long rows = 0;
+        BigInteger hashes = BigInteger.ZERO;
+        try (Statement query = database.createStatement()) {
+            query.setFetchSize(BATCH);
+            try (ResultSet found = query.executeQuery("SELECT * FROM " + table)) {
+                int columns = found.getMetaData().getColumnCount();
+                while (found.next()) {
+                    List<Object> row = new ArrayList<>(columns);
+                    for (int i = 1; i <= columns; i++) {
+                        row.add(
+                                switch (found.getObject(i)) {
+                                    case Number number -> number.longValue();
+                                    case String text -> text;
+                                    default -> found.getBytes(i);
+                                });
+                    }
+                    taker.take(row);
+                    rows++;
+                    hashes = hashes.add(hash(row));
+                }
+            }
+        }
+        return new Sum(rows, hashes);
+    }
+
+    private static BigInteger hash(List<Object> row) {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        for (Object value : row) {
+            byte[] bytes =
+                    value instanceof byte[] raw
+                            ? raw
+                            : value.toString().getBytes(StandardCharsets.UTF_8);
+            all.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
+            all.writeBytes(bytes);
+        }
+        return new BigInteger(Frame.id(all.toByteArray()).bytes());
+    }
+
+    private static void update(Connection database, String sql) throws SQLException {
+        try (Statement statement = database.createStatement()) {
+            statement.executeUpdate(sql);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.holdfast.chaos.fault;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+
+/**
+ * A disk whose power can be cut: a file system in a file, loop-mounted. {@link #cut} shuts it down
+ * without flushing anything, so that what was not fsynced is lost and every later call fails with
+ * EIO; {@link #restore} mounts again what a machine would find after the power is back.
+ *
+ * <p>Needs root, loop devices, xfsprogs (its {@code xfs_io} shuts ext4 down, too).
+ */
+public final class PowerLossDisk implements AutoCloseable {
+    private final Path image;
+    private final Path folder;
+    private boolean mounted;
+
+    private PowerLossDisk(Path image, Path folder) {
+        this.image = image;
+        this.folder = folder;
+    }
+
+    /** File systems that can be shut down. */
+    public enum FileSystem {
+        /** ext4 with its journal. */
+        EXT4,
+        /** XFS. */
+        XFS
+    }
+
+    /**
+     * Makes and mounts an empty file system.
+     *
+     * @param folder where its image and its mount point are made
+     * @param megabytes its size; XFS wants 300 at least
+     * @throws FaultUnavailable with the reason
+     */
+    public static PowerLossDisk mount(Path folder, FileSystem type, int megabytes)
+            throws IOException, FaultUnavailable {
+        HostCapabilities.requireRoot("power loss on a loop mount");
+        String name = type.name().toLowerCase(Locale.ROOT);
+        HostCapabilities.requireTool("xfs_io", "xfsprogs");
+        HostCapabilities.requireTool(
+                "mkfs." + name, type == FileSystem.XFS ? "xfsprogs" : "e2fsprogs");
+        if (!Files.exists(Path.of("/dev/loop-control"))) {
+            throw new FaultUnavailable("no loop devices: /dev/loop-control is missing");
+        }
+        Path image = folder.resolve(name + ".image");
+        Path mountPoint = Files.createDirectories(folder.resolve(name + ".mount"));
+        try (RandomAccessFile bytes = new RandomAccessFile(image.toFile(), "rw")) {
+            bytes.setLength(megabytes * (1L << 20));
+        }
+        switch (type) {
+            case EXT4 -> SystemCommand.must("mkfs.ext4", "-q", "-F", image.toString());
+            case XFS -> SystemCommand.must("mkfs.xfs", "-q", "-f", image.toString());
+        }
+        PowerLossDisk disk = new PowerLossDisk(image, mountPoint);
+        SystemCommand.Result result = disk.tryMount();
+        if (!result.good()) {
+            throw new FaultUnavailable("loop mount of " + name + " failed: " + result.output());
+        }
+        return disk;
+    }
+
+    /** The mount point; before {@link #cut} and after {@link #restore} an ordinary folder. */
+    public Path folder() {
+        return folder;
+    }
+
+    /** The power goes. Whoever has files open here gets EIO from now on. */
+    public void cut() throws IOException {
+        SystemCommand.must("xfs_io", "-x", "-c", "shutdown", folder.toString());
+    }
+
+    /** The power is back. The processes that used the disk must have ended. */
+    public void restore() throws IOException {
+        unmount();
+        SystemCommand.Result result = tryMount();
+        if (!result.good()) {
+            throw new IOException("cannot mount after the power loss: " + result.output());
+        }
+    }
+
+    private SystemCommand.Result tryMount() throws IOException {
+        SystemCommand.Result result =
+                SystemCommand.run("mount", "-o", "loop", image.toString(), folder.toString());
+        mounted = result.good();
+        return result;
+    }
+
+    private void unmount() throws IOException {
+        SystemCommand.must("umount", folder.toString());
+        mounted = false;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (mounted) {
+            SystemCommand.must("umount", "-l", folder.toString());
+            mounted = false;
+        }
+        Files.deleteIfExists(image);
+    }
+}

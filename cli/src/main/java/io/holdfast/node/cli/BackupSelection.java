@@ -1,0 +1,346 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Source;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A user's selection of a backup and a path in it: an id, an id prefix, or {@code CLIENT:/PATH} for the newest backup that contains
+ * the path.
+ *
+ * @param path below the piece's root; empty for all of it
+ * @param passedOver the newest backup that was not chosen because it is incomplete
+ */
+record BackupSelection(PieceView piece, String path, Optional<PieceView> passedOver) {
+    /** What a command's help says of it. */
+    static final String HELP =
+            "The id of a backup or of its job, an id prefix, ID:/PATH, or CLIENT:/PATH"
+                    + " for the newest backup of that. For a database: CLIENT:postgres://orders.";
+
+    private static final Pattern ID_PREFIX = Pattern.compile("(?i)[0-9a-f][0-9a-f-]{3,}");
+    private static final int MOST_COUNTED = 5_000;
+    private static final Set<String> GONE = Set.of("EXPIRED", "LOST");
+
+    BackupSelection(PieceView piece, String path) {
+        this(piece, path, Optional.empty());
+    }
+
+    /**
+     * Finds it.
+     *
+     * @param at no newer backup than of this time, see {@link TimeOptions}; absent: the newest
+     */
+    static BackupSelection find(ClusterClient cluster, String text, @Nullable String at) {
+        int colon = text.indexOf(':');
+        String name = colon < 0 ? text : text.substring(0, colon);
+        Optional<UUID> id = uuid(text);
+        Optional<ResourceView> client =
+                id.isPresent()
+                        ? Optional.empty()
+                        : cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                                .filter(r ->
+                                        r.name().equals(name) || r.id().toString().equals(name))
+                                .findFirst();
+        if (client.isPresent()) {
+            return newest(
+                    cluster,
+                    client.get().name(),
+                    client.get().id(),
+                    colon < 0 ? "" : text.substring(colon + 1),
+                    at);
+        }
+        if (colon >= 0 && ID_PREFIX.matcher(name).matches()) {
+            return find(cluster, name, at).at(text.substring(colon + 1));
+        }
+        if (colon >= 0) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "There is no client " + name + ".",
+                    "See the clients with: holdfast client list.");
+        }
+        PieceView piece = id.isPresent() ? withId(cluster, id.get()) : beginningWith(cluster, text);
+        if (at != null) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--at selects one of a client's backups, but "
+                            + text
+                            + " is already a specific backup.",
+                    "Omit it, or name CLIENT:/PATH.");
+        }
+        return new BackupSelection(piece, "");
+    }
+
+    /** The backup with this id, or else the backup of the job with this id. */
+    private static PieceView withId(ClusterClient cluster, UUID id) {
+        try {
+            return cluster.read(api -> api.piece(id));
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.NOT_FOUND) {
+                throw e;
+            }
+            return ofJob(
+                    cluster, ifFound(() -> cluster.read(api -> api.job(id))).orElseThrow(() -> e));
+        }
+    }
+
+    private static PieceView ofJob(ClusterClient cluster, JobView job) {
+        return Optional.ofNullable(job.piece())
+                .flatMap(id -> ifFound(() -> cluster.read(api -> api.piece(id))))
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "Job "
+                                        + job.id()
+                                        + " is "
+                                        + job.state()
+                                        + ", and no backup of it is listed.",
+                                "See: holdfast backups --client " + job.clientName() + "."));
+    }
+
+    private static Optional<PieceView> ofJobBeginningWith(ClusterClient cluster, String prefix) {
+        List<UUID> jobs =
+                ShortId.jobs(cluster).filter(id -> id.toString().startsWith(prefix)).toList();
+        if (jobs.isEmpty()) {
+            return Optional.empty();
+        }
+        UUID id = new ShortId(prefix).among("job", "holdfast jobs", jobs::stream);
+        return Optional.of(ofJob(cluster, cluster.read(api -> api.job(id))));
+    }
+
+    private static <T> Optional<T> ifFound(Supplier<T> lookup) {
+        try {
+            return Optional.of(lookup.get());
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.NOT_FOUND) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Whether {@code text}, from which this was found, names the client and not one particular backup. */
+    boolean isNamedByClient(String text) {
+        String name = text.split(":", 2)[0];
+        return name.equals(piece.clientName())
+                || name.equals(piece.client().toString())
+                || !ID_PREFIX.matcher(name).matches();
+    }
+
+    /** A path of this piece, named as it was on the client. */
+    private BackupSelection at(String meant) {
+        return new BackupSelection(
+                piece,
+                below(piece.root(), pathOf(meant))
+                        .orElseThrow(() ->
+                                new CliException(
+                                        ExitCode.USAGE,
+                                        meant + " is not in backup " + piece.piece() + ".",
+                                        "Name a path in " + piece.dataPiece() + ".")));
+    }
+
+    private static Optional<UUID> uuid(String text) {
+        try {
+            return text.length() == 36 ? Optional.of(UUID.fromString(text)) : Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static PieceView beginningWith(ClusterClient cluster, String text) {
+        String prefix = Letters.lower(text);
+        boolean isId = ID_PREFIX.matcher(prefix).matches();
+        List<PieceView> found =
+                isId
+                        ? PagedPieceFetcher.all(cluster)
+                                .filter(p -> p.piece().toString().startsWith(prefix))
+                                .limit(MOST_COUNTED)
+                                .toList()
+                        : List.of();
+        if (found.size() > 1) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    CliFormat.count(found.size())
+                            + (found.size() == MOST_COUNTED ? " or more" : "")
+                            + " backups begin with "
+                            + text
+                            + ".",
+                    "Use a longer prefix: "
+                            + found.stream()
+                                    .limit(5)
+                                    .map(p -> p.piece() + " of " + p.clientName())
+                                    .collect(Collectors.joining(", "))
+                            + ".");
+        }
+        return found.stream()
+                .findFirst()
+                .or(() -> isId ? ofJobBeginningWith(cluster, prefix) : Optional.empty())
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no backup " + text + ", and no client of that name.",
+                                "See: holdfast backups."));
+    }
+
+    private static BackupSelection newest(
+            ClusterClient cluster, String name, UUID client, String path, @Nullable String at) {
+        if (!path.isEmpty() && !path.startsWith("/") && !Source.isNamed(path)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "'" + path + "' is not a path of client " + name + ".",
+                    "Use an absolute path: " + name + ":/" + path + ".");
+        }
+        List<BackupSelection> all = having(cluster, client, path);
+        long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
+        long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at, times);
+        List<BackupSelection> found =
+                staying(
+                        all.stream().filter(c -> c.piece().backupTime().micros() <= until).toList(),
+                        cluster::note);
+        long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+        return found.stream()
+                .filter(c -> !c.lacks(path))
+                .filter(c -> !Moment.isToCome(c.piece().backupTime().micros(), now))
+                .findFirst()
+                .or(() -> found.stream().filter(c -> !c.lacks(path)).findFirst())
+                .or(() -> found.stream().findFirst())
+                .map(chosen -> chosen.among(found, path))
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "Client "
+                                        + name
+                                        + " has no backup"
+                                        + (path.isEmpty() ? "" : " of " + path)
+                                        + (at == null
+                                                ? ""
+                                                : " until " + CliFormat.time(Moment.of(until)))
+                                        + ".",
+                                "See: holdfast backups --client " + name + "."));
+    }
+
+    /** Those that nobody has expired; {@code all} come newest first. */
+    static List<BackupSelection> staying(List<BackupSelection> all, Consumer<String> note) {
+        if (!all.isEmpty() && all.getFirst().piece().ending()) {
+            note.accept(
+                    "Backup "
+                            + all.getFirst().piece().piece()
+                            + " is skipped: it was expired manually. To use it anyway, give its id.");
+        }
+        return all.stream().filter(c -> !c.piece().ending()).toList();
+    }
+
+    /** This choice, with what was passed over for it; {@code all} come newest first. */
+    private BackupSelection among(List<BackupSelection> all, String meant) {
+        return new BackupSelection(
+                piece,
+                path,
+                all.stream()
+                        .takeWhile(c -> !c.equals(this))
+                        .filter(c -> c.lacks(meant))
+                        .map(BackupSelection::piece)
+                        .findFirst());
+    }
+
+    /** The backups of a client that may have a path, newest first. */
+    static List<BackupSelection> having(ClusterClient cluster, UUID client, String meant) {
+        String path = pathOf(meant);
+        return PagedPieceFetcher.of(
+                        client.toString(),
+                        filter ->
+                                cluster.readNewest(
+                                        true,
+                                        api -> PagedPieceFetcher.known(api, filter, cluster::note)))
+                .filter(p -> !GONE.contains(p.state()))
+                .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
+                .flatMap(p -> below(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
+                .toList();
+    }
+
+    /** A backup of all files has no database. */
+    private static boolean mayHave(String source, String path) {
+        String at = Source.path(source);
+        return ClientResource.isIn(at, path)
+                || ClientResource.isIn(path, at)
+                        && (Source.isNamed(source) || !Source.isInFolder(path));
+    }
+
+    private static String pathOf(String meant) {
+        return Source.isNamed(meant) ? Source.path(Source.parse(meant).toString()) : meant;
+    }
+
+    /** The named source that is meant; empty when files are. */
+    Optional<Source> named() {
+        return Source.at(path.isEmpty() ? piece.root() : "/" + path)
+                .filter(piece.sources()::contains)
+                .map(Source::parse);
+    }
+
+    /**
+     * What is to be restored, below the piece's root: the path itself, or what is named of it.
+     *
+     * @param named as it was on the client, as ls shows it, or below the path
+     */
+    List<String> within(List<String> named) {
+        if (named.isEmpty()) {
+            return path.isEmpty() ? List.of() : List.of(path);
+        }
+        return named.stream().map(this::within).toList();
+    }
+
+    private String within(String name) {
+        if (name.isBlank()) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "A path to include is empty.",
+                    "Give a path, or omit the option to restore everything. Is a variable in your script unset?");
+        }
+        String below = name.startsWith("/") ? below(piece.root(), name).orElse(name) : name;
+        if (path.isEmpty() || ClientResource.isIn("/" + below, "/" + path)) {
+            return below;
+        }
+        if (name.startsWith("/")) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    name + " is outside the path being restored.",
+                    "Name a path in it, or name no path after the client.");
+        }
+        return path + "/" + name;
+    }
+
+    /** Whether all that is meant is in a source that this backup does not have whole: an older one has more. */
+    private boolean lacks(String path) {
+        String meant = path.isEmpty() ? piece.root() : pathOf(path);
+        return path.isEmpty() && piece.optional().containsKey("partial")
+                || piece.lacks().stream()
+                        .anyMatch(source -> ClientResource.isIn(meant, Source.path(source)));
+    }
+
+    /** A path as it is below a source; empty when it is not there. */
+    static Optional<String> below(String source, String path) {
+        String root = source.endsWith("/") ? source : source + "/";
+        String whole = path.endsWith("/") && path.length() > 1 ? path.replaceAll("/+$", "") : path;
+        if (whole.isEmpty() || whole.equals(source) || (whole + "/").equals(root)) {
+            return Optional.of("");
+        }
+        return whole.startsWith(root)
+                ? Optional.of(whole.substring(root.length()))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,95 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Requests;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Shows the impact of changes to the resource DB before they are made. */
+record ChangeImpactPrinter(ForecastView forecast) {
+    private static final int SHOWN = 20;
+
+    /** Asks the leader. */
+    static ChangeImpactPrinter of(ClusterClient cluster, Requests.Changes changes) {
+        return new ChangeImpactPrinter(cluster.write(api -> api.forecast(changes)));
+    }
+
+    /** One sentence for each thing that somebody would miss; empty when there is none. */
+    List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        forecast.ending()
+                .forEach(e ->
+                        lines.add(
+                                CliFormat.count(e.pieces())
+                                        + (e.pieces() == 1 ? " backup" : " backups")
+                                        + " of client "
+                                        + e.client()
+                                        + " would expire within two weeks, the oldest from "
+                                        + CliFormat.time(e.oldest())
+                                        + ", the newest from "
+                                        + CliFormat.time(e.newest())
+                                        + "."));
+        forecast.stopped()
+                .forEach(c -> lines.add("Client " + c + " would no longer be backed up."));
+        forecast.dropped().forEach(d -> lines.add("New backups would not include " + d + "."));
+        forecast.unreachable()
+                .forEach(e ->
+                        lines.add(
+                                "After a failover, backups that need "
+                                        + e.split("\\?", 2)[0]
+                                        + " would not run: it would have no DR address."));
+        forecast.locked()
+                .forEach(p ->
+                        lines.add(
+                                "Backups made under policy "
+                                        + p
+                                        + " could not be deleted early, and the lock could never be shortened."));
+        return lines;
+    }
+
+    /** The same and what would be weaker, a line each, the first so many. */
+    String text() {
+        List<String> lines = lines();
+        lines.addAll(forecast.weaker());
+        StringBuilder text = new StringBuilder();
+        lines.stream().limit(SHOWN).forEach(l -> text.append("! ").append(l).append('\n'));
+        if (lines.size() > SHOWN) {
+            text.append("! And ")
+                    .append(CliFormat.count(lines.size() - SHOWN))
+                    .append(" more; all: --dry-run --json\n");
+        }
+        return text.toString();
+    }
+
+    /** What the cluster state would refuse, a line each. */
+    String refusals() {
+        StringBuilder text = new StringBuilder();
+        forecast.refused().stream()
+                .limit(SHOWN)
+                .forEach(r ->
+                        text.append(r.resource())
+                                .append(": ")
+                                .append(r.message().replaceFirst("[.]$", ""))
+                                .append(r.next().isEmpty() ? "." : ". " + r.next())
+                                .append('\n'));
+        return text.toString();
+    }
+
+    /** Goes on when the cluster state takes the changes, and who asks for them wants what they cost. */
+    void accept(ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
+        if (!forecast.refused().isEmpty()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    refusals().strip(),
+                    "Nothing was changed. Correct that first.");
+        }
+        if (!text().isEmpty()) {
+            output.note(text().strip());
+        }
+        // What is only weaker is told, not asked about: it can be set back.
+        if (!lines().isEmpty()) {
+            confirmation.require(
+                    cluster.context().name(), "Lines marked ! show what would be lost.", output);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.standard.DurationParser;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.TimeSpan;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.function.Function;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Converts an option that takes a duration. */
+final class DurationConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+        return read(text, TimeSpan::parse);
+    }
+
+    /** For an option in which a plain number means seconds. */
+    static final class Seconds implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            return read(text, t -> DurationParser.parseIn(ChronoUnit.SECONDS, t));
+        }
+    }
+
+    /** For an option in which a plain number means days. */
+    static final class Days implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return Math.toIntExact(read(text, t -> DurationParser.parseIn(ChronoUnit.DAYS, t)));
+        }
+    }
+
+    private static <T> T read(String text, Function<String, T> parser) {
+        try {
+            return parser.apply(text);
+        } catch (FormatException e) {
+            throw new TypeConversionException(
+                    "'" + text + "' is not a time; expected " + e.expected());
+        }
+    }
+}

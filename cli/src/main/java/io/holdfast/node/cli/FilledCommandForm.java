@@ -1,0 +1,202 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.common.TerminalEscaper;
+import io.holdfast.node.api.ApiException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * A {@link CommandFormSpec} with the values that a user has entered. Values cannot inject arguments: only the options of its form
+ * fields are passed, and files are passed by content, never by name. Immutable.
+ */
+public final class FilledCommandForm {
+
+    // What is parsed or listed takes a hundred times its size, of a server's heap.
+    private static final int MOST_FILE_CHARS = 256_000;
+    private static final int MOST_CHARS = 64_000;
+    private static final int MOST_VALUES = 1_000;
+    private static final int MOST_LISTED = 5_000;
+
+    /** Given wherever there is one: folders would be written where nobody can fetch them, and an upgrade is only planned. */
+    private static final List<String> ALWAYS = List.of("--invite", "--check");
+
+    /** One option or parameter; a flag has no value. */
+    private record Given(FormField input, String value) {}
+
+    private final CommandFormSpec command;
+    private final List<Given> given = new ArrayList<>();
+    private final Map<String, String> files = new HashMap<>();
+    private final Map<String, String> shown = new HashMap<>();
+
+    /**
+     * Takes the values that the offer has inputs for.
+     *
+     * @param values by {@link FormField#key}. An empty one is not given, but where it takes a field away: {@link CommandFormSpec#edits}
+     */
+    public FilledCommandForm(CommandFormSpec command, Map<String, String> values) {
+        this.command = command;
+        for (FormField input : command.inputs()) {
+            String value = values.get(input.key());
+            if (value != null) {
+                words(input, value).forEach(word -> given.add(new Given(input, word)));
+                if (input.form() != FormField.Form.SECRET) {
+                    shown.put(input.key(), value);
+                }
+            }
+        }
+    }
+
+    /**
+     * The same by the command's words, as in {@code client add}.
+     *
+     * @throws IllegalArgumentException when it is not offered, or has no input for one of the values
+     */
+    public static FilledCommandForm of(String words, Map<String, String> values) {
+        CommandFormSpec command =
+                CommandFormSpec.find(words)
+                        .orElseThrow(() -> new IllegalArgumentException("Not offered: " + words));
+        if (!command.inputs().stream().map(FormField::key).toList().containsAll(values.keySet())) {
+            throw new IllegalArgumentException(words + " does not take all of " + values.keySet());
+        }
+        return new FilledCommandForm(command, values);
+    }
+
+    private List<String> words(FormField input, String value) {
+        if (value.isBlank()) {
+            boolean takesAway =
+                    command.edits()
+                            && command.kind().orElseThrow().fields().stream()
+                                    .anyMatch(f -> f.option().equals(input.option()));
+            return takesAway ? List.of("") : List.of();
+        }
+        return switch (input.form()) {
+            case TEXT, TRUTH -> List.of(value);
+            case LINES -> value.lines().filter(line -> !line.isBlank()).toList();
+            case FLAG -> value.equals("true") ? List.of("") : List.of();
+            case SECRET, FILE -> {
+                String name =
+                        (input.option().isEmpty() ? "file" : "")
+                                + input.key().replace("-file", "")
+                                + ".txt";
+                files.put(name, value);
+                yield List.of(name);
+            }
+        };
+    }
+
+    /** Of which command it is. */
+    public CommandFormSpec offer() {
+        return command;
+    }
+
+    /** What was filled in, without the secrets. */
+    public Map<String, String> values() {
+        return Map.copyOf(shown);
+    }
+
+    /** The inputs that it must have and lacks. */
+    public List<FormField> missing() {
+        return command.inputs().stream()
+                .filter(i -> i.required() && given.stream().noneMatch(g -> g.input().equals(i)))
+                .toList();
+    }
+
+    /**
+     * Passes what is whole, and small enough to be run inside a server.
+     *
+     * @throws ApiException USAGE for any other
+     */
+    public void check() {
+        if (!missing().isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Required: "
+                            + missing().stream()
+                                    .map(FormField::label)
+                                    .collect(Collectors.joining(", "))
+                            + ".",
+                    "Fill it in.");
+        }
+        requireAtMost(given.size(), MOST_VALUES, "values");
+        requireAtMost(
+                given.stream().mapToInt(g -> g.value().length()).sum(),
+                MOST_CHARS,
+                "characters in the fields");
+        requireAtMost(
+                files.values().stream().mapToInt(String::length).sum(),
+                MOST_FILE_CHARS,
+                "characters in a file");
+        String limit = shown.getOrDefault("limit", "");
+        requireAtMost(
+                limit.matches("[0-9]{0,8}") ? Integer.parseInt("0" + limit) : Integer.MAX_VALUE,
+                MOST_LISTED,
+                "as a limit, in digits");
+    }
+
+    private static void requireAtMost(int found, int most, String what) {
+        if (found > most) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "The console takes at most " + CliFormat.count(most) + " " + what + ".",
+                    "For more, run the command in a shell.");
+        }
+    }
+
+    /** What does the same in a shell. It has no secret: those stand in the files that it names. */
+    public String line() {
+        return "holdfast "
+                + arguments(List.of(), true).stream()
+                        .map(TerminalEscaper::quoted)
+                        .collect(Collectors.joining(" "));
+    }
+
+    /** The contents of the files that it names. */
+    Map<String, String> files() {
+        return Map.copyOf(files);
+    }
+
+    /** The keys of the inputs that are given. */
+    Set<String> keys() {
+        return given.stream().map(g -> g.input().key()).collect(Collectors.toSet());
+    }
+
+    /**
+     * The words after {@code holdfast}.
+     *
+     * @param more options of whoever runs it
+     * @param typed as a person would type them, to a command that reads {@code @FILE}
+     */
+    List<String> arguments(List<String> more, boolean typed) {
+        List<String> parameters = new ArrayList<>();
+        List<String> options = new ArrayList<>(more);
+        for (Given one : given) {
+            String option = one.input().option();
+            String value = one.value();
+            if (option.isEmpty()) {
+                parameters.add(typed && value.startsWith("@") ? "@" + value : value);
+            } else if (one.input().form() == FormField.Form.FLAG) {
+                options.add(option);
+            } else if (typed && !value.startsWith("-") && !value.startsWith("@")) {
+                options.addAll(List.of(option, value));
+            } else {
+                options.add(option + "=" + value);
+            }
+        }
+        ALWAYS.stream().filter(command::has).forEach(options::add);
+        List<String> all = new ArrayList<>(List.of(command.words().split(" ", -1)));
+        if (parameters.isEmpty()
+                || (typed && parameters.stream().noneMatch(p -> p.startsWith("-")))) {
+            all.addAll(parameters);
+            all.addAll(options);
+        } else {
+            all.addAll(options);
+            all.add("--");
+            all.addAll(parameters);
+        }
+        return all;
+    }
+}

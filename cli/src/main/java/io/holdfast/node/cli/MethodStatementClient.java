@@ -1,0 +1,178 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.packages.AdminStatement;
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.packages.SignedAdminStatement;
+import io.holdfast.agent.packages.VendorTrustStatement;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Reads and signs the method repository's statements for commands. Trusts a node's data only where it is signed. */
+final class MethodStatementClient {
+    private final ClusterClient cluster;
+    private final Map<String, Entry> entries = new TreeMap<>();
+
+    /**
+     * A statement in the cluster state.
+     *
+     * @param version of its resource
+     * @param signer empty when agents refuse it
+     * @param problem why they do
+     */
+    record Entry(AdminStatement statement, long version, Optional<String> signer, String problem) {}
+
+    MethodStatementClient(ClusterClient cluster) {
+        this.cluster = cluster;
+        cluster.identity().obey(RevokeSupport.known(cluster));
+        for (Resource.Type type : List.of(Resource.Type.VENDOR, Resource.Type.METHOD)) {
+            for (ResourceView view : cluster.read(api -> api.resources(type.word()))) {
+                SignedAdminStatement one = SignedAdminStatement.of(view.toResource());
+                Optional<String> signer = Optional.empty();
+                String problem = "";
+                try {
+                    signer = Optional.of(one.verify(cluster.identity()).id());
+                } catch (GeneralSecurityException e) {
+                    problem = String.valueOf(e.getMessage());
+                }
+                entries.put(
+                        one.statement().subject(),
+                        new Entry(one.statement(), view.version(), signer, problem));
+            }
+        }
+    }
+
+    List<Entry> entries(Resource.Type type) {
+        return entries.values().stream().filter(e -> e.statement().type() == type).toList();
+    }
+
+    Optional<Entry> entry(Resource.Type type, String name) {
+        return Optional.ofNullable(entries.get(type.word() + " " + name));
+    }
+
+    /** That of a method. @throws Problem when there is none */
+    Entry method(String name) {
+        return entry(Resource.Type.METHOD, name)
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "The repository has no method " + name + ".",
+                                "See: holdfast method list"));
+    }
+
+    /** What is said of a method, to be changed. @throws Problem when nobody vouches for it any more */
+    MethodRollout rollout(String name) {
+        Entry entry = method(name);
+        if (entry.signer().isEmpty()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "The repository entry of method "
+                            + name
+                            + " is no longer valid: "
+                            + entry.problem()
+                            + ".",
+                    "Add its packages again: holdfast method add FILE");
+        }
+        return (MethodRollout) entry.statement();
+    }
+
+    /** The same, or a new beginning: nobody signs what a revoked operator may have written. */
+    MethodRollout rolloutOrNone(String name) {
+        return entry(Resource.Type.METHOD, name)
+                .filter(entry -> entry.signer().isPresent())
+                .map(entry -> (MethodRollout) entry.statement())
+                .orElse(MethodRollout.none(name));
+    }
+
+    /** The keys of a vendor; none when it is not trusted. */
+    List<PublicKey> keys(String vendor) {
+        return entry(Resource.Type.VENDOR, vendor)
+                .filter(entry -> entry.signer().isPresent())
+                .map(entry -> ((VendorTrustStatement) entry.statement()).keys())
+                .orElse(List.of());
+    }
+
+    /** The clients that are backed up, and need a method. */
+    List<ResourceView> users(String method) {
+        return cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                .filter(view -> {
+                    ClientResource client = ClientResource.of(view.toResource());
+                    return !client.retired()
+                            && !client.isDevice()
+                            && (method.equals(PackageManifest.AGENT)
+                                    || client.methods().contains(method));
+                })
+                .toList();
+    }
+
+    /** A version for a part of a method's clients. */
+    MethodRollout staged(MethodRollout rollout, Release version, int percent) {
+        if (percent < 1 || percent > 100) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    percent + " is not a valid percentage.",
+                    "Give --percent 1 to 100.");
+        }
+        return rollout.staged(
+                version,
+                percent,
+                users(rollout.name()).stream().map(c -> c.id().toString()).toList());
+    }
+
+    /** Signs and writes what is said of a vendor from now on. */
+    Saved<VendorTrustStatement> trust(String vendor, List<PublicKey> keys) {
+        return write(
+                new VendorTrustStatement(
+                        vendor, time(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
+    }
+
+    /** The same of a method. */
+    Saved<MethodRollout> say(MethodRollout rollout) {
+        return write(rollout.at(time(Resource.Type.METHOD, rollout.name())));
+    }
+
+    /** Now; but later than what is said, unless nobody has signed that. */
+    private Instant time(Resource.Type type, String name) {
+        long said =
+                entry(type, name)
+                        .filter(entry -> entry.signer().isPresent())
+                        .map(entry -> entry.statement().millis())
+                        .orElse(0L);
+        return Instant.ofEpochMilli(Math.max(InstantSource.system().millis(), said + 1));
+    }
+
+    private <S extends AdminStatement> Saved<S> write(S statement) {
+        ResourceView view =
+                ResourceView.of(
+                        SignedAdminStatement.sign(statement, cluster.identity()).toResource(),
+                        entry(statement.type(), statement.name()).map(Entry::version).orElse(0L));
+        return cluster.write(api -> api.putResource(view)).with(statement);
+    }
+
+    /** Signs this operator's statements again, as they are: each counts only as long as its certificate. */
+    void renew() {
+        for (Entry entry : entries.values()) {
+            if (entry.signer().equals(Optional.of(cluster.identity().identity().id()))) {
+                var _ = write(entry.statement());
+            }
+        }
+    }
+
+    /** The nodes that keep packages, the best first; those that do not answer last. */
+    List<ClusterClient.NodeHealth> nodes() {
+        return cluster.look(
+                cluster.context().nodes().stream().filter(n -> n.site() != Site.WITNESS).toList());
+    }
+}

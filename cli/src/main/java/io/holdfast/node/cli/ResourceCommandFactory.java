@@ -1,0 +1,561 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.Recoverability;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.EditableResourceType;
+import io.holdfast.node.resourcefile.ResourceField;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+
+/**
+ * Generates {@code add}, {@code set}, {@code show}, {@code list} and {@code remove} for each {@link EditableResourceType}. A type's own
+ * command, such as {@code client add}, takes precedence.
+ */
+final class ResourceCommandFactory {
+    private ResourceCommandFactory() {}
+
+    /** Groups of clients. */
+    @Command(
+            name = "group",
+            subcommands = {GroupRestoreCommand.class, GroupRestoresCommand.class},
+            footer = {"", "Example: holdfast group list"})
+    static final class Groups {}
+
+    /** Schedules. */
+    @Command(
+            name = "schedule",
+            footer = {"", "Example: holdfast schedule list"})
+    static final class Schedules {}
+
+    /** Policies. */
+    @Command(
+            name = "policy",
+            footer = {"", "Example: holdfast policy list"})
+    static final class Policies {}
+
+    /** Contacts. */
+    @Command(
+            name = "contact",
+            footer = {"", "Example: holdfast contact list"})
+    static final class Contacts {}
+
+    /** Devices. */
+    @Command(
+            name = "device",
+            footer = {"", "Example: holdfast device list"})
+    static final class Devices {}
+
+    /** Catalogs. */
+    @Command(
+            name = "catalog",
+            subcommands = {
+                CatalogCommand.Listing.class,
+                RecoveryCommands.Rebuild.class,
+                RecoveryCommands.Move.class
+            },
+            footer = {"", "Example: holdfast catalog list"})
+    static final class Catalogs {}
+
+    private static final Map<String, Function<EditableResourceType, Verb>> VERBS =
+            new LinkedHashMap<>();
+
+    static {
+        VERBS.put("add", Add::new);
+        VERBS.put("set", Set::new);
+        VERBS.put("list", Listing::new);
+        VERBS.put("show", Show::new);
+        VERBS.put("remove", Remove::new);
+    }
+
+    /** Gives the commands of all types what they lack. */
+    static void addTo(CommandLine holdfast) {
+        for (EditableResourceType kind : EditableResourceType.values()) {
+            CommandLine group = holdfast.getSubcommands().get(kind.type().word());
+            if (group == null) {
+                continue;
+            }
+            CommandLine add = group.getSubcommands().get("add");
+            if (kind == EditableResourceType.CLIENT && add != null) {
+                ClientCommand.Add.addFields(add.getCommandSpec());
+            }
+            if (group.getCommandSpec().usageMessage().description().length == 0) {
+                group.getCommandSpec().usageMessage().description(kind.description());
+            }
+            if (group.getCommandSpec().userObject() == null) {
+                continue; // an outline: none of the verbs is asked for
+            }
+            VERBS.forEach((name, verb) -> {
+                if (!group.getSubcommands().containsKey(name)) {
+                    group.addSubcommand(name, verb.apply(kind).line());
+                }
+            });
+        }
+    }
+
+    private static String name(String example) {
+        return example.split(" ", 2)[0];
+    }
+
+    private static boolean isNamed(ResourceView resource, String nameOrId) {
+        return resource.name().equals(nameOrId) || resource.id().toString().equals(nameOrId);
+    }
+
+    /** One of them. */
+    private abstract static class Verb extends ApiCommand {
+        final EditableResourceType kind;
+        final AlertCommand.Secret secret = new AlertCommand.Secret();
+        final CatalogCommand.NodeOption place = new CatalogCommand.NodeOption();
+
+        Verb(EditableResourceType kind) {
+            this.kind = kind;
+        }
+
+        /** The command, with the options of its type. */
+        final CommandLine line() {
+            CommandLine line = new CommandLine(this);
+            describe(line.getCommandSpec());
+            return line;
+        }
+
+        abstract void describe(CommandSpec command);
+
+        final void describe(CommandSpec command, String description, String example) {
+            command.usageMessage()
+                    .description(description)
+                    .footer(
+                            "",
+                            "Example: holdfast "
+                                    + kind.type().word()
+                                    + " "
+                                    + command.name()
+                                    + " "
+                                    + example);
+        }
+
+        final void takeFields(CommandSpec command, boolean isNew) {
+            boolean placed = kind == EditableResourceType.CATALOG;
+            ResourceFieldOptions.add(
+                    command,
+                    kind,
+                    isNew,
+                    placed
+                            ? java.util.Set.of("address")
+                            : kind == EditableResourceType.DEVICE
+                                    ? PoolCommand.INHERITED
+                                    : java.util.Set.of());
+            if (placed) {
+                command.addMixin("place", CommandSpec.forAnnotatedObject(place));
+            }
+            if (kind == EditableResourceType.ALERT) {
+                command.addMixin("secret", CommandSpec.forAnnotatedObject(secret));
+            }
+        }
+
+        final Map<String, String> given(ClusterClient cluster) {
+            Map<String, String> given = ResourceFieldOptions.given(spec, kind);
+            place.into(given, cluster);
+            return given;
+        }
+
+        /** {@code a group}, {@code an alert}. */
+        final String one() {
+            return (kind == EditableResourceType.ALERT || kind == EditableResourceType.OWNER
+                            ? "an "
+                            : "a ")
+                    + kind.type().word();
+        }
+
+        final List<ResourceView> all(ClusterClient cluster) {
+            return cluster.read(api -> api.resources(kind.type().word()));
+        }
+
+        final ResourceView named(ClusterClient cluster, String name) {
+            List<ResourceView> all = all(cluster);
+            return all.stream()
+                    .filter(r -> isNamed(r, name))
+                    .findFirst()
+                    .orElseThrow(() ->
+                            new CliException(
+                                    ExitCode.FAILED,
+                                    "There is no " + kind.called(name) + ".",
+                                    all.isEmpty()
+                                            ? "None exist."
+                                            : "Available: "
+                                                    + all.stream()
+                                                            .map(ResourceView::name)
+                                                            .limit(12)
+                                                            .collect(Collectors.joining(", "))
+                                                    + (all.size() > 12 ? ", ..." : ".")));
+        }
+
+        /** Writes a change after it has said what it costs. */
+        final int write(
+                ClusterClient cluster,
+                CommandOutput output,
+                ConfirmationOptions confirmation,
+                ApplyPlan.Change wished)
+                throws IOException {
+            ApplyPlan.Change change =
+                    kind == EditableResourceType.ALERT
+                            ? secret.into(wished, cluster, output)
+                            : wished;
+            Optional<ResourceView> row =
+                    kind == EditableResourceType.CATALOG
+                            ? CatalogCommand.NodeOption.wayToDr(change.resource(), cluster)
+                            : Optional.empty();
+            List<ResourceView> all =
+                    Stream.concat(row.stream(), Stream.of(change.resource())).toList();
+            ChangeImpactPrinter.of(cluster, new Requests.Changes(all, List.of()))
+                    .accept(cluster, confirmation, output);
+            row.ifPresent(first -> cluster.write(api -> api.putResource(first)));
+            Saved<ResourceView> saved = cluster.write(api -> api.putResource(change.resource()));
+            output.saved(
+                    saved,
+                    ApplyCommand.line(change)
+                            + "\n"
+                            + String.join("\n", ApplyCommand.toDo(change)));
+            return place.isServed(change.resource().name(), cluster, output)
+                    ? ExitCode.DONE
+                    : ExitCode.INCOMPLETE;
+        }
+    }
+
+    /** Makes one. */
+    @Command(name = "add")
+    private static final class Add extends Verb {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Unique among its type.")
+        private String name = "";
+
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+        Add(EditableResourceType kind) {
+            super(kind);
+        }
+
+        @Override
+        void describe(CommandSpec command) {
+            describe(command, "Add " + one() + ".", kind.example());
+            takeFields(command, true);
+        }
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            if (all(cluster).stream().anyMatch(r -> r.name().equals(name))) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "There is already " + one() + " " + name + "; nothing was changed.",
+                        "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
+            }
+            ApplyPlan.Change change =
+                    ApplyPlan.change(
+                                    new ResourceYamlFile.Entry(
+                                            kind,
+                                            name,
+                                            kind == EditableResourceType.DEVICE
+                                                    ? PoolCommand.completed(given(cluster), cluster)
+                                                    : given(cluster),
+                                            "",
+                                            1),
+                                    Optional.empty(),
+                                    JobCommandSupport::newId)
+                            .orElseThrow();
+            return write(cluster, output, confirmation, change);
+        }
+    }
+
+    /** Changes one. */
+    @Command(name = "set")
+    private static final class Set extends Verb {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
+        private String name = "";
+
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+        private final DedupDomainAssigner.Options domain = new DedupDomainAssigner.Options();
+
+        Set(EditableResourceType kind) {
+            super(kind);
+        }
+
+        @Override
+        void describe(CommandSpec command) {
+            describe(
+                    command,
+                    "Change "
+                            + one()
+                            + ". Omitted options are unchanged; an empty value, '', clears one."
+                            + (kind == EditableResourceType.POLICY
+                                    ? " With --retention, a policy that does not exist is made."
+                                    : ""),
+                    kind.example());
+            takeFields(command, false);
+            if (kind == EditableResourceType.CLIENT) {
+                command.addMixin("domain", CommandSpec.forAnnotatedObject(domain));
+                command.usageMessage()
+                        .footer(
+                                "",
+                                "Example: holdfast client set " + kind.example(),
+                                "         holdfast client set db1 --domain-key payroll",
+                                "         holdfast client set db1 --private");
+            }
+        }
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            Map<String, String> given = given(cluster);
+            if (given.isEmpty() && !secret.isGiven() && !domain.isPrivate) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "Nothing to set for " + kind.called(name) + ".",
+                        "See: " + spec.qualifiedName() + " --help");
+            }
+            if (kind == EditableResourceType.POLICY
+                    && given.containsKey("retention")
+                    && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
+                output.note("There is no policy " + name + " yet: creating it.");
+                return write(
+                        cluster,
+                        output,
+                        confirmation,
+                        ApplyPlan.change(
+                                        new ResourceYamlFile.Entry(kind, name, given, "", 1),
+                                        Optional.empty(),
+                                        JobCommandSupport::newId)
+                                .orElseThrow());
+            }
+            ResourceView old = named(cluster, name);
+            if (domain.isPrivate) {
+                DedupDomainAssigner.namePrivateKey(given, old.name());
+            }
+            Map<String, String> words = new LinkedHashMap<>(kind.words(old.toResource()));
+            words.putAll(given);
+            Optional<ApplyPlan.Change> change =
+                    ApplyPlan.change(
+                            new ResourceYamlFile.Entry(
+                                    kind, old.name(), words, ResourceYamlFile.comment(old), 1),
+                            Optional.of(old),
+                            JobCommandSupport::newId);
+            if (change.isEmpty() && !secret.isGiven()) {
+                output.result(old, "Nothing to change: " + kind.called(old.name()) + ".");
+                return ExitCode.DONE;
+            }
+            DedupDomainAssigner domains = new DedupDomainAssigner(cluster, domain.passphraseFile);
+            if (domain.isPrivate) {
+                domains.makePrivateKey(old.name());
+            }
+            return write(
+                    cluster,
+                    output,
+                    confirmation,
+                    domains.withMove(
+                            change.orElseGet(() ->
+                                    new ApplyPlan.Change(
+                                            ApplyPlan.Verb.CHANGE, kind, old, List.of()))));
+        }
+    }
+
+    /** Lists them. */
+    @Command(name = "list")
+    private static final class Listing extends Verb {
+        Listing(EditableResourceType kind) {
+            super(kind);
+        }
+
+        @Override
+        void describe(CommandSpec command) {
+            describe(command, "List the " + kind.section() + ".", "--json");
+        }
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) {
+            List<String> header = new ArrayList<>();
+            header.add(kind.type().word().toUpperCase(java.util.Locale.ROOT));
+            kind.fields().forEach(f -> header.add(heading(f)));
+            CliFormat.Table table = new CliFormat.Table(header.toArray(String[]::new));
+            List<ResourceView> all = all(cluster);
+            for (ResourceView view : all) {
+                Map<String, String> words = kind.words(view.toResource());
+                List<String> row = new ArrayList<>();
+                row.add(view.name());
+                kind.fields()
+                        .forEach(
+                                f -> row.add(words.getOrDefault(f.key(), "-").replace("\n", ", ")));
+                table.row(row.toArray(String[]::new));
+            }
+            output.result(all, table.isEmpty() ? "None yet." : table.toString());
+            return ExitCode.DONE;
+        }
+
+        private static String heading(ResourceField field) {
+            return field.option().substring(2).replace('-', ' ').toUpperCase(java.util.Locale.ROOT);
+        }
+    }
+
+    /** Shows one, and who needs it. */
+    @Command(name = "show")
+    private static final class Show extends Verb {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
+        private String name = "";
+
+        Show(EditableResourceType kind) {
+            super(kind);
+        }
+
+        @Override
+        void describe(CommandSpec command) {
+            describe(command, "Show " + one() + " and what uses it.", name(kind.example()));
+        }
+
+        /**
+         * What is shown.
+         *
+         * @param namedBy as {@code client db1}
+         * @param backups of a client: how they stand
+         * @param recoverability of a client: what it can be restored to, in words
+         */
+        private record Shown(
+                ResourceView resource,
+                List<String> namedBy,
+                @org.jspecify.annotations.Nullable ClientView backups,
+                @org.jspecify.annotations.Nullable String recoverability) {}
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) {
+            ResourceView view = named(cluster, name);
+            List<String> namedBy =
+                    cluster.read(api -> api.resources(null)).stream()
+                            .filter(r -> names(r.toResource(), view.name()))
+                            .map(r -> r.type() + " " + r.name())
+                            .toList();
+            Optional<ClientView> backups =
+                    kind == EditableResourceType.CLIENT
+                            ? cluster.read(api -> api.clients()).stream()
+                                    .filter(c -> c.id().equals(view.id()))
+                                    .findFirst()
+                            : Optional.empty();
+            CliFormat.Table table =
+                    new CliFormat.Table(
+                            view.type().toUpperCase(java.util.Locale.ROOT), view.name());
+            String comment = ResourceYamlFile.comment(view);
+            if (!comment.isEmpty()) {
+                table.row("comment", comment.replace("\n", " "));
+            }
+            Map<String, String> words = new LinkedHashMap<>(kind.words(view.toResource()));
+            if (kind == EditableResourceType.CLIENT) {
+                words.putIfAbsent(DedupDomainAssigner.FIELD, ClusterFolderCreator.DOMAIN_KEY);
+            }
+            words.forEach((key, value) -> table.row(key, value.replace("\n", ", ")));
+            backups.ifPresent(b -> {
+                table.row(
+                        "last good backup",
+                        b.lastBackup() == null ? "never" : CliFormat.time(b.lastBackup()));
+                table.row(
+                        "next backup",
+                        b.nextBackup() == null
+                                ? "none: " + b.idle()
+                                : CliFormat.time(b.nextBackup()));
+                if (b.rpo() != null) {
+                    table.row("RPO", ClientCommand.rpo(b.rpo()));
+                }
+                if (b.rto() != null) {
+                    table.row("RTO", ClientCommand.rto(b.rto()));
+                }
+                if (b.quota() != null) {
+                    table.row(
+                            "quota used",
+                            b.quota().words() + ", since " + CliFormat.time(b.quota().since()));
+                }
+            });
+            if (!namedBy.isEmpty()) {
+                table.row(
+                        "used by",
+                        namedBy.stream().limit(12).collect(Collectors.joining(", "))
+                                + (namedBy.size() > 12
+                                        ? " and " + CliFormat.count(namedBy.size() - 12) + " more"
+                                        : ""));
+            }
+            Optional<String> sentence = backups.flatMap(b -> recoverability(cluster, b));
+            output.result(
+                    new Shown(view, namedBy, backups.orElse(null), sentence.orElse(null)),
+                    table + sentence.map(s -> "\n" + s).orElse(""));
+            return ExitCode.DONE;
+        }
+
+        private static Optional<String> recoverability(ClusterClient cluster, ClientView client) {
+            return cluster
+                    .read(api -> api.history(new HistoryApi.Period(client.name(), 1)))
+                    .clients()
+                    .stream()
+                    .findFirst()
+                    .map(c ->
+                            Recoverability.of(c, ZonedDateTime.now(ZoneId.systemDefault())).text()
+                                    + (c.trouble() == null ? "" : " " + c.trouble() + "."));
+        }
+
+        private boolean names(Resource other, String wanted) {
+            return EditableResourceType.of(other.type())
+                    .filter(k ->
+                            k.fields().stream()
+                                    .filter(f -> f.names().equals(Optional.of(kind.type())))
+                                    .anyMatch(f ->
+                                            k.words(other)
+                                                    .getOrDefault(f.key(), "")
+                                                    .equals(wanted)))
+                    .isPresent();
+        }
+    }
+
+    /** Takes one away. */
+    @Command(name = "remove")
+    private static final class Remove extends Verb {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
+        private String name = "";
+
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+        Remove(EditableResourceType kind) {
+            super(kind);
+        }
+
+        @Override
+        void describe(CommandSpec command) {
+            describe(
+                    command,
+                    "Remove " + one() + ". Refused while something needs it.",
+                    name(kind.example()));
+        }
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) {
+            ResourceView old = named(cluster, name);
+            ChangeImpactPrinter.of(cluster, new Requests.Changes(List.of(), List.of(old.id())))
+                    .accept(cluster, confirmation, output);
+            output.saved(
+                    cluster.write(api -> api.deleteResource(old.id())),
+                    "Removed: " + kind.called(old.name()));
+            return ExitCode.DONE;
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.holdfast.node.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Protection;
+import io.holdfast.web.model.RestorePointChoices;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class BackupSelectionTest {
+    private static BackupSelection choice(String path) {
+        return choice(path, "NORMAL");
+    }
+
+    private static BackupSelection choice(String path, String state) {
+        return new BackupSelection(
+                new PieceView(
+                        new UUID(1, 1),
+                        new UUID(1, 2),
+                        "db1",
+                        "/srv",
+                        "files/full",
+                        "ada",
+                        new IdentifierView("h:1?READ?/a", null, null, List.of()),
+                        Moment.of(1),
+                        null,
+                        false,
+                        1,
+                        "main",
+                        Protection.DR_PROTECTED,
+                        null,
+                        state,
+                        List.of(),
+                        Map.of("sources", "/srv/a\n/srv/b")),
+                path);
+    }
+
+    @Test
+    void whatIsIncludedNarrowsWhatIsRestored() {
+        assertThat(choice("a/x").within(List.of())).containsExactly("a/x");
+        assertThat(choice("a/x").within(List.of("/srv/a/x/1", "a/x/2", "3")))
+                .containsExactly("a/x/1", "a/x/2", "a/x/3");
+        assertThat(choice("").within(List.of("a", "/srv/b"))).containsExactly("a", "b");
+        for (String wrong : List.of("", "/srv/b/1", "/etc")) {
+            assertThatThrownBy(() -> choice("a/x").within(List.of(wrong)))
+                    .isInstanceOf(CliException.class);
+        }
+    }
+
+    @Test
+    void aPathIsFoundBelowItsSource() {
+        assertThat(BackupSelection.below("/etc", "/etc/fstab")).contains("fstab");
+        assertThat(BackupSelection.below("/", "/etc/fstab")).contains("etc/fstab");
+        assertThat(BackupSelection.below("/etc", "/etc/")).contains("");
+        assertThat(BackupSelection.below("/etc", "")).contains("");
+        assertThat(BackupSelection.below("/", "/")).contains("");
+        assertThat(BackupSelection.below("/etc", "/etcetera")).isEmpty();
+        assertThat(BackupSelection.below("/etc", "/")).isEmpty();
+    }
+
+    @Test
+    void whatSomebodyHasExpiredIsNotTheNewestBackup() {
+        BackupSelection thiefs = choice("", "ENDING");
+        BackupSelection good = choice("");
+        List<String> notes = new ArrayList<>();
+
+        assertThat(BackupSelection.staying(List.of(thiefs, good), notes::add))
+                .containsExactly(good);
+        assertThat(BackupSelection.staying(List.of(good, thiefs), notes::add))
+                .containsExactly(good);
+        assertThat(notes).singleElement().asString().contains("skipped");
+        assertThat(RestorePointChoices.best(List.of(thiefs.piece(), good.piece())))
+                .contains(good.piece());
+    }
+}

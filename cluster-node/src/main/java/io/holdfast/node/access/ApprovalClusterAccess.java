@@ -1,0 +1,43 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.service.LeaderRouter;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** The cluster state and its leader, as {@link ApprovalGate} needs them. */
+public interface ApprovalClusterAccess {
+    /** The locally applied cluster state. */
+    ClusterState state();
+
+    /** Runs an operation at the leader of the active site, which may be this node. */
+    <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here);
+
+    /** Writes in order, bypassing the ack policy, since the pending request may be to change that policy. */
+    Saved<?> write(List<StateCommand> commands);
+
+    /** That of a running node. */
+    static ApprovalClusterAccess of(RaftClusterStateStore log, LeaderRouter router) {
+        return new ApprovalClusterAccess() {
+            @Override
+            public ClusterState state() {
+                return log.state();
+            }
+
+            @Override
+            public <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here) {
+                return router.write(there, here);
+            }
+
+            @Override
+            public Saved<?> write(List<StateCommand> commands) {
+                return router.written(commands);
+            }
+        };
+    }
+}

@@ -1,0 +1,119 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.view.ReturnedSiteViews;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Resource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Derives the changes to the resource DB that an API call would make. Pure. */
+final class ResourceEditDeriver {
+    private ResourceEditDeriver() {}
+
+    /** Empty for a call that writes no resource of the caller's choice. */
+    static Optional<Requests.Changes> of(Apis.Call call, ClusterState state) {
+        return switch (call.argument()) {
+            case ResourceView view when call.name().equals("putResource") -> Optional.of(put(view));
+            case UUID id when call.name().equals("deleteResource") -> Optional.of(delete(id));
+            case Requests.Changes changes when call.name().equals("change") -> Optional.of(changes);
+            case Requests.Reapply again ->
+                    Optional.of(
+                            ReturnedSiteViews.item(state, again.item())
+                                    .theirs()
+                                    .map(theirs ->
+                                            put(ResourceView.of(theirs, StateCommand.ANY_VERSION)))
+                                    .orElseGet(() -> delete(again.item())));
+            case null, default -> Optional.empty();
+        };
+    }
+
+    private static Requests.Changes put(ResourceView view) {
+        return new Requests.Changes(List.of(view), List.of());
+    }
+
+    private static Requests.Changes delete(UUID id) {
+        return new Requests.Changes(List.of(), List.of(id));
+    }
+
+    static Optional<Resource> stored(ClusterState state, UUID id) {
+        return state.resource(id).map(VersionedResource::resource);
+    }
+
+    /** The types of all that is written or removed. */
+    static Set<Resource.Type> types(Requests.Changes changes, ClusterState state) {
+        return Stream.concat(
+                        changes.put().stream().map(view -> ResourceView.typeOf(view.type())),
+                        changes.delete().stream()
+                                .flatMap(id -> stored(state, id).stream())
+                                .map(Resource::type))
+                .collect(Collectors.toSet());
+    }
+
+    /** A line for each field that would be another, so that nothing can be slipped past who approves. Free fields may hold keys: they are only named. */
+    static List<String> lines(Requests.Changes changes, ClusterState state) {
+        List<String> lines = new ArrayList<>();
+        for (ResourceView view : changes.put()) {
+            Resource next = view.toResource();
+            Optional<Resource> old = stored(state, next.id());
+            String what = old.map(ResourceEditDeriver::name).orElse("new " + name(next)) + ": ";
+            Map<String, String> was = old.map(ResourceEditDeriver::fields).orElse(Map.of());
+            Map<String, String> now = fields(next);
+            differing(was, now)
+                    .forEach(key ->
+                            lines.add(
+                                    what
+                                            + key
+                                            + (key.startsWith(ScopedViews.SLOT)
+                                                    ? " changes"
+                                                    : " from '"
+                                                            + was.getOrDefault(key, "")
+                                                            + "' to '"
+                                                            + now.getOrDefault(key, "")
+                                                            + "'")));
+            differing(old.map(Resource::optional).orElse(Map.of()), next.optional())
+                    .forEach(key -> lines.add(what + key + " changes"));
+        }
+        changes.delete()
+                .forEach(id ->
+                        stored(state, id).ifPresent(old -> lines.add(name(old) + " is removed")));
+        return lines;
+    }
+
+    static String name(Resource resource) {
+        return resource.type().word() + " " + resource.name();
+    }
+
+    private static Map<String, String> fields(Resource resource) {
+        Map<String, String> fields = new HashMap<>(resource.info());
+        fields.putAll(
+                Map.of(
+                        "name",
+                        resource.name(),
+                        "region",
+                        resource.domain(),
+                        "category",
+                        resource.category(),
+                        "catalog",
+                        resource.catalog().orElse("")));
+        return fields;
+    }
+
+    private static Stream<String> differing(Map<String, String> one, Map<String, String> other) {
+        return Stream.concat(one.keySet().stream(), other.keySet().stream())
+                .distinct()
+                .sorted()
+                .filter(key -> !one.getOrDefault(key, "").equals(other.getOrDefault(key, "")));
+    }
+}

@@ -1,0 +1,126 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.NodeCredentialIssuer;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.OperatorResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.RevocationResource;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocation;
+import io.holdfast.transport.tls.RevocationLookup;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BinaryOperator;
+
+/**
+ * Issues a recovery's certificates: an operator's, used to revoke those of the lost machines, and the node's, valid from after
+ * that. A lost machine that reappears is thus refused in any epoch. Its agent CA is revoked too, and the node recertifies the
+ * recorded keys of surviving agents.
+ */
+final class RecoveryCertIssuer {
+    /** A node takes a revocation that is five minutes off its clock, and certificates begin as early: half for each. */
+    private static final Duration BACK = CertificateAuthority.EARLY.dividedBy(2);
+
+    private final UnlockedMbr keys;
+    private final InstantSource clock;
+    private final Map<String, Instant> revoked = new HashMap<>();
+    private final RevocationLookup revocations =
+            subject -> Optional.ofNullable(revoked.get(subject));
+    private final MemberCredentials credentials;
+    private final TlsMaterial operator;
+    private final Revocation ofLost;
+
+    RecoveryCertIssuer(
+            UnlockedMbr keys,
+            ClusterState state,
+            String name,
+            Set<String> lostNodes,
+            InstantSource clock)
+            throws IOException {
+        this.keys = keys;
+        this.clock = clock;
+        TlsMaterial judge = keys.identity(PeerIdentity.OPERATOR, name, clock.instant());
+        for (VersionedResource resource : state.resources(Resource.Type.REVOCATION)) {
+            try {
+                note(judge.revocation(RevocationResource.of(resource.resource()).signed()));
+            } catch (CertificateException e) {
+                // Nobody obeys it, either.
+            }
+        }
+        this.credentials =
+                keys.members()
+                        .enrol(
+                                PeerIdentity.OPERATOR,
+                                name,
+                                revocations.begin(
+                                        "operator/" + name,
+                                        clock.instant().minus(CertificateAuthority.EARLY)),
+                                ClusterFolderCreator.MEMBER_VALIDITY,
+                                List.of());
+        this.operator = keys.identity(credentials);
+        this.ofLost =
+                Revocation.sign(
+                        operator,
+                        lostNodes.stream()
+                                .flatMap(node -> NodeCredentialIssuer.subjects(node).stream())
+                                .toList(),
+                        InstantSource.offset(clock, BACK.negated()));
+        note(ofLost);
+    }
+
+    private void note(Revocation one) {
+        one.subjects()
+                .forEach(subject ->
+                        revoked.merge(
+                                subject, one.until(), BinaryOperator.maxBy(Instant::compareTo)));
+    }
+
+    MemberCredentials credentials() {
+        return credentials;
+    }
+
+    TlsMaterial operator() {
+        return operator;
+    }
+
+    NodeCredentialIssuer enrolment() {
+        return new NodeCredentialIssuer(keys.members(), revocations, clock);
+    }
+
+    /** What ends the certificates of the lost machines. */
+    RevocationResource revocation() {
+        return new RevocationResource(
+                ofLost.subjects().getFirst() + " " + ofLost.until(),
+                ofLost.text(),
+                operator.identity().id(),
+                "replaced by a recovery");
+    }
+
+    /** The operator as the cluster state lists one; under the id that the name has there, if any. */
+    Resource listed(ClusterState state, UUID fresh) {
+        String name = operator.identity().id();
+        return new OperatorResource(
+                        name,
+                        operator.chain().getFirst().getNotAfter().toInstant().toString(),
+                        name)
+                .toResource(
+                        state.resource(Resource.Type.OPERATOR, name)
+                                .map(r -> r.resource().id())
+                                .orElse(fresh));
+    }
+}

@@ -1,0 +1,186 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeYamlEditor;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.NodeCredentialIssuer;
+import io.holdfast.node.init.NodeFolderInitializer;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The folder of a node that is being recovered. Files are staged in a subfolder and moved into place at the end, {@code node.yml}
+ * last, so a failed recovery leaves no startable node and can be repeated. Empty folders and a store may already exist, as with
+ * mounted disks.
+ */
+final class RecoveryStagingFolder implements AutoCloseable {
+    private static final String CONFIG = "node.yml";
+
+    private final String node;
+    private final Path home;
+    private final Path draft;
+
+    /** @throws ApiException when files are there: a recovery writes over none */
+    RecoveryStagingFolder(Path folder, String node) throws IOException {
+        this.node = node;
+        this.home = ClusterFolderLayout.node(folder, node);
+        this.draft = home.resolve("recovering");
+        requireBare(home);
+        ClusterFolderLayout.delete(draft);
+    }
+
+    /** Where a node keeps its store. */
+    static Path store(Path folder, String node) {
+        return ClusterFolderLayout.node(folder, node).resolve("data/store");
+    }
+
+    private void requireBare(Path path) throws IOException {
+        if (Files.notExists(path)
+                || path.equals(draft)
+                || path.equals(home.resolve("data/store"))
+                || path.endsWith("lost+found")) {
+            return;
+        }
+        if (!Files.isDirectory(path)) {
+            throw RecoveryPlan.refused(
+                    node,
+                    path + " already exists, and a recovery overwrites nothing",
+                    "Move all but data/store out of " + home + ", or name another --dir.");
+        }
+        for (Path below : list(path)) {
+            requireBare(below);
+        }
+    }
+
+    private static List<Path> list(Path folder) throws IOException {
+        try (Stream<Path> all = Files.list(folder)) {
+            return all.sorted(Comparator.comparing(path -> path.endsWith(CONFIG))).toList();
+        }
+    }
+
+    /**
+     * Writes keys, MBR and configuration. Ports and devices are those that the cluster state has at the node's host.
+     *
+     * @param settings further sections of {@code node.yml}
+     * @return the configuration, with the paths of the draft
+     */
+    NodeConfig write(
+            UnlockedMbr keys, NodeCredentialIssuer enrolment, ClusterState state, String settings)
+            throws IOException, ConfigException {
+        StateQueries lookup = StateQueries.in(state);
+        Mbr mbr = lookup.mbr();
+        NodeAddress self = mbr.node(node).orElseThrow();
+        Site site = mbr.siteOf(node).orElseThrow();
+        Function<Endpoint, Optional<Integer>> port =
+                logical ->
+                        site == Site.WITNESS
+                                ? Optional.empty()
+                                : lookup.at(logical, site)
+                                        .filter(at -> at.host().equals(self.host()))
+                                        .map(at -> at.port().orElseThrow());
+        List<DeviceResource> devices =
+                lookup.devices().stream().filter(d -> port.apply(d.storage()).isPresent()).toList();
+        int storagePort =
+                devices.stream()
+                        .findFirst()
+                        .flatMap(d -> port.apply(d.storage()))
+                        .orElse(NodeConfig.STORAGE_PORT);
+        Path file =
+                new NodeFolderInitializer(mbr, keys.clusterKey(), node, storagePort, self.host())
+                        .write(draft, enrolment, Optional.empty());
+        keys.sealedIssuer().at(site).save(draft);
+        String yaml = TextFiles.decode(Files.readAllBytes(file));
+        List<String> media =
+                devices.stream()
+                        .flatMap(device -> media(lookup, device, site).stream())
+                        .distinct()
+                        .toList();
+        if (!media.isEmpty()) {
+            yaml = NodeYamlEditor.withDevices(yaml, media);
+        }
+        for (CatalogResource catalog : lookup.catalogs()) {
+            Optional<Integer> here = port.apply(catalog.address());
+            if (here.isPresent()) {
+                yaml = NodeYamlEditor.withCatalogPort(yaml, here.get());
+                if (site == Site.LOCAL) {
+                    yaml =
+                            NodeYamlEditor.withCatalog(
+                                    yaml, new NodeConfig.Catalog(catalog.name(), Optional.empty()));
+                }
+            }
+        }
+        DurableFile.write(file, (yaml + settings).getBytes(StandardCharsets.UTF_8));
+        return NodeConfig.load(file);
+    }
+
+    private static Optional<String> media(StateQueries lookup, DeviceResource device, Site site) {
+        Identifier logical =
+                new Identifier(
+                        device.storage(),
+                        "WRITE",
+                        List.of(new KeyValue("IP", device.ip())),
+                        device.folder());
+        return Optional.ofNullable(lookup.view(logical, site).physical())
+                .flatMap(physical -> Identifier.parse(physical).param("IP"));
+    }
+
+    /**
+     * Makes the draft the node's folder.
+     *
+     * @param store becomes the node's; by a link, where it is somewhere else
+     * @return its {@code node.yml}
+     */
+    Path finish(Optional<Path> store) throws IOException {
+        Path own = Files.createDirectories(home.resolve("data")).resolve("store");
+        if (store.isPresent() && !(Files.exists(own) && Files.isSameFile(own, store.get()))) {
+            Files.deleteIfExists(own);
+            Files.createSymbolicLink(own, store.get().toRealPath());
+        }
+        move(draft, home);
+        return home.resolve(CONFIG);
+    }
+
+    /** File by file: a folder may be another disk, where a move is a copy. */
+    private static void move(Path from, Path to) throws IOException {
+        if (Files.isDirectory(from)) {
+            Files.createDirectories(
+                    to, PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(from)));
+            for (Path below : list(from)) {
+                move(below, to.resolve(from.relativize(below)));
+            }
+        } else {
+            Files.move(from, to);
+        }
+        try (FileChannel moved = FileChannel.open(to)) {
+            moved.force(true);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        ClusterFolderLayout.delete(draft);
+    }
+}

@@ -1,0 +1,612 @@
+package io.holdfast.node.server;
+
+import io.holdfast.modeswitch.ReplicationState;
+import io.holdfast.modeswitch.SiteAckTracker;
+import io.holdfast.modeswitch.SiteEvent;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.jobs.DrProtectionRecorder;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.site.NodeSiteRpcHandler;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.site.RaftMembershipManager;
+import io.holdfast.node.site.SiteDependencies;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.site.SiteSwitchSteps;
+import io.holdfast.node.site.SwitchoverDrain;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.SiteAckProgress;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogReplicator;
+import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftHostEventListener;
+import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.site.SiteAckSender;
+import io.holdfast.replication.site.SiteAckWaiter;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.PendingSwitchover;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The background tasks of the active site's leader: running jobs, marking pieces protected, syncing catalogs, adding members and
+ * monitoring replication. They run only while the site state machine allows it ({@link #allow}) and this node is the Raft leader.
+ * Each has its own thread, so an unresponsive peer blocks no other task.
+ */
+public final class LeaderBackgroundTasks
+        implements SiteDependencies.Services, RaftHostEventListener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderBackgroundTasks.class);
+    private static final Duration FAST = Duration.ofMillis(100);
+    private static final Duration SLOW = Duration.ofMillis(500);
+
+    /** Shorter than the minute after which a channel lets go of its peer: a handshake costs more than a round. */
+    private static final Duration CALM = Duration.ofSeconds(50);
+
+    /** How long in-sync catalogs go unchecked while the cluster state is unchanged. */
+    private static final Duration QUIET = Duration.ofSeconds(2);
+
+    /** How long a write may wait for the other site's acknowledgement. */
+    private static final Duration IN_TIME = Duration.ofSeconds(3);
+
+    /** How long that site may be silent while no write waits. */
+    private static final Duration SILENT = SiteAckSender.SELDOM.plusSeconds(1);
+
+    private static final Duration BOOTSTRAP_PATIENCE = Duration.ofSeconds(30);
+
+    private final String self;
+    private final Site site;
+    private final RaftHost raft;
+    private final RaftClusterStateStore log;
+    private final RaftMembershipManager membership;
+    private final SiteSwitchSteps actions;
+    private final NodeSiteRpcHandler handler;
+    private final JobRunner jobs;
+    private final DrProtectionRecorder marker;
+    private final CatalogReplicator pump;
+    private final JobScheduler scheduler;
+    private final Supplier<Mbr> mbr;
+    private final List<Resource> seed;
+    private final InstantSource clock;
+    private final List<Thread> threads = new ArrayList<>();
+    private IdleBackoff backoff = new IdleBackoff(System::nanoTime);
+    private Runnable garbage = () -> {};
+    private Runnable pools = () -> {};
+    private Runnable successors = () -> {};
+    private Supplier<Runnable> history = () -> () -> {};
+    private Supplier<Runnable> groups = () -> () -> {};
+    private Runnable indexing = () -> {};
+    private Runnable removal = () -> {};
+    private @Nullable Epoch allowed;
+    private @Nullable SiteAckWaiter protection;
+    private volatile BooleanSupplier commands = () -> true;
+    private volatile BooleanSupplier overdue = () -> false;
+    private volatile BooleanSupplier drains = () -> false;
+    private volatile long levelIndex = -1;
+    private volatile long levelNanos;
+    private boolean working;
+    private volatile boolean ready;
+    private volatile boolean closed;
+
+    LeaderBackgroundTasks(
+            String self,
+            Site site,
+            RaftHost raft,
+            RaftClusterStateStore log,
+            PeerMonitor watch,
+            SiteSwitchSteps actions,
+            NodeSiteRpcHandler handler,
+            JobRunner jobs,
+            DrProtectionRecorder marker,
+            CatalogReplicator pump,
+            JobScheduler scheduler,
+            Supplier<Mbr> mbr,
+            List<Resource> seed,
+            InstantSource clock) {
+        this.self = self;
+        this.site = site;
+        this.raft = raft;
+        this.log = log;
+        this.membership = new RaftMembershipManager(site, raft, log, watch, mbr);
+        this.actions = actions;
+        this.handler = handler;
+        this.jobs = jobs;
+        this.marker = marker;
+        this.pump = pump;
+        this.scheduler = scheduler;
+        this.mbr = mbr;
+        this.seed = List.copyOf(seed);
+        this.clock = clock;
+    }
+
+    /** Sets the condition without which calls to agents, stores and catalogs wait. */
+    void commandsWhile(BooleanSupplier mayCommand) {
+        commands = mayCommand;
+        jobs.commandsWhile(mayCommand);
+    }
+
+    /** Sets the check for overdue writes. While one waits, the other site counts as late even if it is alive. */
+    void overdueWhile(Predicate<Duration> waitedLonger) {
+        overdue = () -> waitedLonger.test(IN_TIME);
+    }
+
+    /** Whether a switchover is in progress at this node; set before anything begins. */
+    void drainsWhile(BooleanSupplier draining) {
+        drains = draining;
+    }
+
+    /** Sets the backoff that wakes an idle node's loops. Call before starting. */
+    void restsBy(IdleBackoff ofNode) {
+        backoff = ofNode;
+    }
+
+    /** Sets the retention and garbage collection task. Call before starting. */
+    void collects(Runnable round) {
+        garbage = round;
+    }
+
+    /** Sets the task that reconciles storage pools. Call before starting. */
+    void keepsPools(Runnable round) {
+        pools = round;
+    }
+
+    /** Sets the factory of history writers, one per leadership. Call before starting. */
+    void chronicles(Supplier<Runnable> rounds) {
+        history = rounds;
+    }
+
+    /** Sets the factory of group restorers, one per leadership. Call before starting. */
+    void restoresGroups(Supplier<Runnable> rounds) {
+        groups = rounds;
+    }
+
+    /** Sets the task that has agents index new backups. Call before starting. */
+    void indexes(Runnable round) {
+        indexing = round;
+    }
+
+    /** Sets the task that removes a leaving site. Call before starting. */
+    void removesSites(Runnable round) {
+        removal = round;
+    }
+
+    /** Sets the task that resumes checkpointed jobs. Call before starting. */
+    void takesUp(Runnable round) {
+        successors = round;
+    }
+
+    // ---------------------------------------------------------------- who may
+
+    /** Called by the site state machine when this site owns the epoch. */
+    @Override
+    public synchronized void allow(Epoch epoch) {
+        allowed = epoch;
+        if (!raft.isOpen(log.lineage())) {
+            if (epoch.n() == 1 && mbr.get().nodes(site).getFirst().id().equals(self)) {
+                Thread.ofVirtual().name("bootstrap").start(() -> bootstrap(epoch));
+            }
+        } else if (raft.isLeader(log.lineage())) {
+            leaderReady(log.lineage(), raft.term(log.lineage()));
+        }
+    }
+
+    /** Called by the site state machine when this site no longer owns the epoch. */
+    @Override
+    public synchronized void forbid() {
+        allowed = null;
+        stopWork();
+    }
+
+    @Override
+    public synchronized void leaderReady(UUID lineage, long term) {
+        if (!lineage.equals(log.lineage()) || closed) {
+            return;
+        }
+        Epoch epoch = allowed;
+        if (epoch == null) {
+            if (mbr.get().nodes(Site.WITNESS).isEmpty()) {
+                handLeadershipHome(lineage); // in P3 the site machine says where it belongs
+            }
+            return;
+        }
+        SiteAckWaiter old = protection;
+        if (old != null && (!old.book().epoch().equals(epoch) || isOfOtherSites(old))) {
+            old.close();
+            protection = null;
+        }
+        if (protection == null) {
+            SiteAckWaiter next = new SiteAckWaiter(book(mbr.get(), site, self, lineage, epoch));
+            protection = next;
+            handler.watch(Optional.of(next));
+            log.acknowledged(new SiteAckProgress(next, log.appliedIndex()));
+        }
+        startWork();
+    }
+
+    /** An entry is protected once a quorum of each site has it; this leader counts towards its own site's. */
+    static SiteAckTracker book(Mbr mbr, Site site, String self, UUID lineage, Epoch epoch) {
+        Set<String> peers = ids(mbr, site.peer());
+        Set<String> own = ids(mbr, site);
+        int ownQuorum = own.size() / 2 + 1;
+        own.remove(self);
+        return new SiteAckTracker(lineage, epoch, peers, peers.size() / 2 + 1, own, ownQuorum - 1);
+    }
+
+    private static Set<String> ids(Mbr mbr, Site of) {
+        return mbr.nodes(of).stream()
+                .map(NodeAddress::id)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Override
+    public synchronized void notLeader(UUID lineage) {
+        if (!lineage.equals(log.lineage())) {
+            return;
+        }
+        SiteAckWaiter old = protection;
+        protection = null;
+        handler.watch(Optional.empty());
+        log.acknowledged(SiteAckProgress.NOTHING);
+        if (old != null) {
+            old.close();
+        }
+        stopWork();
+    }
+
+    /** A voter of the passive site that was elected gives the lead to the active site. */
+    private void handLeadershipHome(UUID lineage) {
+        Thread.ofVirtual()
+                .name("hand-home")
+                .start(() -> {
+                    ClusterState state = log.state();
+                    Site active = state.epoch().site();
+                    if (state.isSeeded() && active != site) {
+                        actions.preferWhile(
+                                () ->
+                                        !closed
+                                                && raft.isLeader(lineage)
+                                                && log.state().epoch().site() == active,
+                                () -> lineage,
+                                active);
+                    }
+                });
+    }
+
+    /** Whether this node leads the active site with a complete cluster state, and so may serve requests. */
+    @Override
+    public boolean isReady() {
+        return ready;
+    }
+
+    private void startWork() {
+        if (working) {
+            return;
+        }
+        working = true;
+        LOG.info("Node {} leads site {} and begins its work", self, site.word());
+        threads.add(
+                Thread.ofVirtual()
+                        .name("leader-start")
+                        .start(() -> {
+                            try {
+                                ensureSeeded();
+                                ensureSuspended();
+                                ready = true;
+                                jobs.start();
+                            } catch (InterruptedException e) {
+                                LOG.debug("stopped while starting");
+                            } catch (IOException | RuntimeException e) {
+                                LOG.error("The first lineage is not complete", e);
+                            }
+                        }));
+        loop("protector", FAST, marker::round);
+        loop("catalog-pump", FAST, this::levelCatalogs);
+        loop("adoption", SLOW, this::followSites);
+        loop("storages", SLOW, this::tellStoragesApart);
+        loop("drain", Duration.ofSeconds(1), this::takeBackDrain);
+        loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
+        loop("indexing", CALM, indexing);
+        loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
+        loop("pools", Duration.ofSeconds(1), pools);
+        loop("successors", SLOW, this::takeUp);
+        loop("group-restores", SLOW, Duration.ofSeconds(5), groups.get());
+        loop("history", Duration.ofSeconds(2), history.get());
+    }
+
+    private void stopWork() {
+        if (!working) {
+            return;
+        }
+        working = false;
+        ready = false;
+        LOG.info("Node {} stops its work as leader", self);
+        jobs.stop();
+        threads.forEach(Thread::interrupt);
+        threads.clear();
+    }
+
+    private void loop(String name, Duration pause, Runnable round) {
+        loop(name, pause, CALM, round);
+    }
+
+    private void loop(String name, Duration pause, Duration calm, Runnable round) {
+        threads.add(
+                Thread.ofVirtual()
+                        .name(name)
+                        .start(() -> {
+                            while (!Thread.currentThread().isInterrupted()) {
+                                try {
+                                    if (log.state().isSeeded() && commands.getAsBoolean()) {
+                                        round.run();
+                                    }
+                                    backoff.rest(pause, calm);
+                                } catch (InterruptedException e) {
+                                    return;
+                                } catch (RuntimeException | OutOfMemoryError e) {
+                                    // Of direct memory, which does not end the process.
+                                    LOG.warn("{}: {}", name, e.toString(), e);
+                                    if (!sleepQuietly(SLOW)) {
+                                        return;
+                                    }
+                                }
+                            }
+                        }));
+    }
+
+    private static boolean sleepQuietly(Duration time) {
+        try {
+            Thread.sleep(time);
+            return true;
+        } catch (InterruptedException e) {
+            return false;
+        }
+    }
+
+    // ---------------------------------------------------------------- the first lineage
+
+    private void bootstrap(Epoch epoch) {
+        long patience = System.nanoTime() + BOOTSTRAP_PATIENCE.toNanos();
+        int own = mbr.get().nodes(site).size();
+        while (!closed && !raft.isOpen(log.lineage())) {
+            boolean patient = System.nanoTime() < patience;
+            try {
+                actions.openLineage(log.lineage(), epoch, patient ? own : own / 2 + 1);
+                return;
+            } catch (IOException e) {
+                LOG.info("The first lineage waits: {}", e.getMessage());
+            } catch (RuntimeException e) {
+                LOG.error("The first lineage was not opened", e);
+            }
+            if (!sleepQuietly(SLOW)) {
+                return;
+            }
+        }
+    }
+
+    /** Writes the first epoch, the MBR and the resources from {@code init}. Idempotent. */
+    private void ensureSeeded() throws IOException, InterruptedException {
+        Epoch epoch = allowed;
+        if (epoch == null || epoch.n() != 1) {
+            return;
+        }
+        while (!log.state().isSeeded()) {
+            try {
+                actions.plant(
+                        log.lineage(),
+                        epoch,
+                        mbr.get(),
+                        seed,
+                        ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+            } catch (SubmitException e) {
+                LOG.info("Still writing the initial state: {}", e.getMessage());
+                Thread.sleep(FAST);
+            }
+        }
+    }
+
+    /** In one lineage (P3) nobody else has written who is suspended at this site. */
+    private void ensureSuspended() throws InterruptedException {
+        Map<UUID, String> suspended = new TreeMap<>();
+        ApiViewFactory.suspended(StateQueries.in(log.state()), site)
+                .forEach(s -> suspended.put(s.client(), s.reason()));
+        if (!log.state().suspended().equals(suspended)) {
+            log.submitWhileLeading(new StateCommand.SetSuspended(suspended), UUID.randomUUID());
+        }
+    }
+
+    // ---------------------------------------------------------------- members
+
+    /** Keeps the acknowledgement tracker and the Raft group in line with the MBR. */
+    private void followSites() {
+        synchronized (this) {
+            SiteAckWaiter current = protection;
+            if (current != null && isOfOtherSites(current)) {
+                leaderReady(log.lineage(), raft.term(log.lineage()));
+            }
+        }
+        removal.run();
+        if (log.state().mbr().filter(m -> m.revision() != mbr.get().revision()).isEmpty()) {
+            membership.adopt();
+        }
+    }
+
+    private boolean isOfOtherSites(SiteAckWaiter watch) {
+        return !watch.book().otherSite().equals(ids(mbr.get(), site.peer()));
+    }
+
+    /**
+     * A node has acknowledged with two storages, so one is lost, and only an entry written after that can
+     * tell which. Where nobody writes, this does.
+     */
+    private void tellStoragesApart() {
+        SiteAckWaiter current;
+        synchronized (this) {
+            current = protection;
+        }
+        try {
+            if (current != null
+                    && log.leads()
+                    && current.book().waitsForEntry(raft.lastIndex(log.lineage()))) {
+                log.submit(
+                        new StateCommand.AuditNote(
+                                self,
+                                "asked which storage of a node is alive",
+                                log.lineage().toString()));
+            }
+        } catch (SubmitException.Unavailable | ApiException e) {
+            LOG.info("Which storage of a node is alive is asked again: {}", e.getMessage());
+        }
+    }
+
+    // ---------------------------------------------------------------- planned moves
+
+    /** Aborts a drain whose node is gone or could not abort it. */
+    private void takeBackDrain() {
+        Optional<PendingSwitchover> drain = log.state().draining();
+        if (drain.isPresent()
+                && !drains.getAsBoolean()
+                && SwitchoverDrain.isLeftBehind(drain.get(), clock.instant())) {
+            try {
+                log.submit(new StateCommand.SwitchAbort("who had prepared it did not end it"));
+                LOG.warn("Rolled back an interrupted switchover: {}", drain.get());
+            } catch (ApiException e) {
+                LOG.info("An interrupted switchover was not rolled back: {}", e.getMessage());
+            }
+        }
+    }
+
+    /** Once this node serves: what the epoch has suspended is known then. */
+    private void takeUp() {
+        if (ready) {
+            successors.run();
+        }
+    }
+
+    @Override
+    public String agentOf(JobRecord job) {
+        return JobPlanner.agentOf(StateQueries.in(log.state()), job).toString();
+    }
+
+    @Override
+    public void checkpoint(JobRecord job) throws RemoteException {
+        jobs.checkpoint(job);
+    }
+
+    // ---------------------------------------------------------------- replication
+
+    /**
+     * Replicates rows between catalogs. Every row write is followed by a log entry, so without new entries, in-sync catalogs need
+     * not be polled ten times a second.
+     */
+    private void levelCatalogs() {
+        long index = log.appliedIndex();
+        long now = System.nanoTime();
+        if (index != levelIndex || now - levelNanos > QUIET.toNanos()) {
+            levelIndex = pump.round() ? index : -1;
+            levelNanos = now;
+        }
+    }
+
+    /** Tells the machine when the other site acknowledges in time. */
+    @Override
+    public void watchReplication(SiteStateMachineDriver controller) {
+        List<String> passive = mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList();
+        if (!overdue.getAsBoolean()
+                && handler.heardWithin(passive, SILENT) >= passive.size() / 2 + 1) {
+            controller.post(new SiteEvent.PeerInTime());
+        }
+    }
+
+    /** Commits the replication status, if this node is the leader. */
+    @Override
+    public void commitReplication(ReplicationState state) throws InterruptedException {
+        while (!closed && !(log.leads() && log.state().isSeeded())) {
+            if (raft.leader(log.lineage()).filter(id -> !id.equals(self)).isPresent()) {
+                return;
+            }
+            Thread.sleep(FAST);
+        }
+        log.submitWhileLeading(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(
+                                ReplicationStatus.Mode.valueOf(state.name()),
+                                ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()),
+                                Math.max(0, log.protectedIndex()))),
+                UUID.randomUUID());
+    }
+
+    /** Waits until the other site has all that stands here now. @return false when it was given up */
+    @Override
+    public boolean awaitCaughtUp() throws InterruptedException {
+        long index = log.appliedIndex();
+        Set<UUID> pieces =
+                log.state().awaitedPieces().stream()
+                        .map(j -> j.id())
+                        .collect(Collectors.toCollection(TreeSet::new));
+        while (!closed && log.leads()) {
+            boolean caughtUp =
+                    log.protectedIndex() >= index
+                            && log.state().awaitedPieces().stream()
+                                    .noneMatch(j -> pieces.contains(j.id()));
+            try {
+                if (caughtUp && pump.round()) {
+                    return true;
+                }
+            } catch (ApiException e) {
+                LOG.debug("not in sync yet: {}", e.getMessage());
+            }
+            Thread.sleep(FAST);
+        }
+        return false;
+    }
+
+    /** Whether the other site has everything: record, chunks, catalog. */
+    @Override
+    public boolean isLevel() {
+        long index = log.appliedIndex();
+        return log.state().awaitedPieces().isEmpty()
+                && pump.round()
+                && log.protectedIndex() >= index;
+    }
+
+    /** Whether what the other site lacks is little enough for a switchover. */
+    @Override
+    public boolean lagBounded() {
+        return log.state().awaitedPieces().size() <= 100;
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        forbid();
+    }
+}

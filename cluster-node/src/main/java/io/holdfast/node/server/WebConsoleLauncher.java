@@ -1,0 +1,117 @@
+package io.holdfast.node.server;
+
+import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.ErrorText;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.console.ConsoleApp;
+import io.holdfast.node.console.ConsoleNodeInfo;
+import io.holdfast.node.console.PageReloadNotifier;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.replication.raft.RaftHostEventListener;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateChangeEvent;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.HttpsCertificate;
+import io.holdfast.web.page.PageServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A node's web console. It starts in the background, so it can neither delay nor fail the node's startup. */
+final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(WebConsoleLauncher.class);
+
+    private final PageReloadNotifier changes = new PageReloadNotifier();
+    private final NodeConfig config;
+    private CompletableFuture<Optional<PageServer>> server =
+            CompletableFuture.completedFuture(Optional.empty());
+    private volatile Optional<Fact> trouble = Optional.empty();
+
+    WebConsoleLauncher(NodeConfig config) {
+        this.config = config;
+    }
+
+    /** @param beans as {@link ConsoleApp#start} wants them, but for those that follow from the configuration */
+    void start(String cluster, TlsMaterial tls, Object... beans) {
+        server =
+                CompletableFuture.supplyAsync(
+                        () -> open(cluster, tls, beans),
+                        Thread.ofPlatform().name("console-start")::start);
+    }
+
+    /** What has gone wrong when it started. */
+    Stream<Fact> facts() {
+        return trouble.stream();
+    }
+
+    private void withoutCertificate(String why) {
+        LOG.error("{}", why);
+        trouble = Optional.of(new Fact.Console(config.node(), true, why));
+    }
+
+    /** Where a node's process reaches its own REST API. */
+    static Endpoint ownRest(NodeConfig config) throws IOException {
+        String host = BindAddressChooser.host(config.listen().host());
+        return Endpoint.of(
+                InetAddress.getByName(host).isAnyLocalAddress() ? "127.0.0.1" : host,
+                config.listen().rest());
+    }
+
+    private Optional<PageServer> open(String cluster, TlsMaterial tls, Object... more) {
+        Endpoint rest = config.listen().at(config.listen().rest());
+        try {
+            Endpoint bound = Endpoint.of(BindAddressChooser.host(rest.host()), rest.requirePort());
+
+            List<Object> beans = new ArrayList<>(List.of(more));
+            beans.add(changes);
+            beans.add(
+                    new ConsoleNodeInfo(
+                            cluster, config.node(), config.site().word(), ownRest(config)));
+            beans.add(
+                    HttpsCertificate.of(
+                            config.file().resolveSibling("console"),
+                            tls,
+                            this::withoutCertificate));
+            PageServer started =
+                    ConsoleApp.start(SiteStatusSummary.console(bound), beans.toArray());
+            LOG.info("The console is at https://{}", SiteStatusSummary.console(rest));
+            return Optional.of(started);
+        } catch (IOException | RuntimeException e) {
+            LOG.error("This node continues without a console", e);
+            trouble =
+                    Optional.of(
+                            new Fact.Console(
+                                    config.node(),
+                                    false,
+                                    e instanceof IOException
+                                            ? String.valueOf(e.getMessage())
+                                            : ErrorText.of(e)));
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void changed(
+            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
+        changes.tell();
+    }
+
+    @Override
+    public void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {
+        changes.tell();
+    }
+
+    @Override
+    public void close() {
+        server.join().ifPresent(PageServer::close);
+    }
+}

@@ -1,0 +1,178 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.RetentionView;
+import io.holdfast.node.jobs.ClientUploadQuota;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.node.view.BackupFreshness;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.LogEntryResult;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** Computes the impact of changes to the resource DB, by comparing the cluster state before and after. Pure. */
+final class ChangeImpactAnalyzer {
+    private ChangeImpactAnalyzer() {}
+
+    /** A copy of the cluster state that takes commands as the cluster state would. */
+    static final class DryRun {
+        private final long nowMicros;
+        private ClusterState state;
+        private long index;
+
+        DryRun(ClusterState state, Instant now) {
+            this.state = state;
+            this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
+            this.index = Long.MAX_VALUE / 2;
+        }
+
+        ClusterState state() {
+            return state;
+        }
+
+        void take(String what, StateCommand command, List<ForecastView.Refusal> refused) {
+            CommandEntry entry =
+                    new CommandEntry(new UUID(0, index), state.epoch(), nowMicros, command);
+            LogEntryResult applied = state.apply(entry, index++);
+            state = applied.state();
+            if (applied.reply() instanceof CommandReply.Refused refusal) {
+                refused.add(new ForecastView.Refusal(what, refusal.message(), refusal.next()));
+            }
+        }
+    }
+
+    /** By client, the pieces that expire after a change, at one site at least, and did not there before. */
+    static List<ForecastView.Ending> ending(
+            List<RetentionView.Piece> before, List<RetentionView.Piece> after) {
+        Map<UUID, Set<String>> known = new HashMap<>();
+        before.forEach(p -> known.put(p.piece(), expires(p)));
+        Map<String, List<RetentionView.Piece>> ending = new TreeMap<>();
+        for (RetentionView.Piece piece : after) {
+            Set<String> now = expires(piece);
+            now.removeAll(known.getOrDefault(piece.piece(), Set.of()));
+            if (!now.isEmpty()) {
+                ending.computeIfAbsent(piece.clientName(), _ -> new ArrayList<>()).add(piece);
+            }
+        }
+        return ending.entrySet().stream()
+                .map(e -> {
+                    List<Long> times =
+                            e.getValue().stream()
+                                    .map(p -> p.backupTime().micros())
+                                    .sorted()
+                                    .toList();
+                    return new ForecastView.Ending(
+                            e.getKey(),
+                            times.size(),
+                            Moment.of(times.getFirst()),
+                            Moment.of(times.getLast()));
+                })
+                .toList();
+    }
+
+    private static Set<String> expires(RetentionView.Piece piece) {
+        return piece.sites().stream()
+                .filter(s -> s.verdict().equals("EXPIRE"))
+                .map(RetentionView.AtSite::site)
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** Names of the clients that a schedule backs up before a change, and none after it. */
+    static List<String> stopped(StateQueries before, StateQueries after) {
+        Set<String> stopped = new TreeSet<>(BackupFreshness.names(before));
+        stopped.removeAll(BackupFreshness.names(after));
+        return List.copyOf(stopped);
+    }
+
+    /** Sources that clients have before a change, and that are in none of theirs after it. */
+    static List<String> dropped(StateQueries before, StateQueries after) {
+        List<String> dropped = new ArrayList<>();
+        for (StateQueries.Client client : before.clients()) {
+            after.client(client.id())
+                    .map(StateQueries.Client::view)
+                    .filter(now -> !now.retired())
+                    .ifPresent(now ->
+                            client.view().sources().stream()
+                                    .filter(was ->
+                                            now.sources().stream()
+                                                    .noneMatch(s -> ClientResource.isIn(was, s)))
+                                    .map(was -> was + " of client " + now.name())
+                                    .forEach(dropped::add));
+        }
+        return dropped;
+    }
+
+    /** Endpoints in use that DR can dial before a change, and not after it. */
+    static List<String> unreachable(StateQueries before, StateQueries after) {
+        return ApiViewFactory.unmapped(after, Site.DR).stream()
+                .map(IdentifierView::logical)
+                .filter(logical ->
+                        before.view(Identifier.parse(logical), Site.DR).physical() != null)
+                .sorted()
+                .toList();
+    }
+
+    /** A sentence when clients get a lock, or lose their quota under one: nobody can delete their flood in time. */
+    static Optional<String> unbounded(StateQueries before, StateQueries after) {
+        List<String> names =
+                after.clients().stream()
+                        .filter(now -> isUnbounded(after, now))
+                        .filter(now ->
+                                before.client(now.id())
+                                        .filter(was -> isUnbounded(before, was))
+                                        .isEmpty())
+                        .map(client -> client.view().name())
+                        .sorted()
+                        .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "Locked and without a quota: "
+                                + DestructiveChanges.some(names)
+                                + ". If one of them is compromised, it can fill 95 % of a disk, or a bucket without limit, and nothing can be deleted until the lock ends. Set --quota SIZE.");
+    }
+
+    private static boolean isUnbounded(StateQueries record, StateQueries.Client client) {
+        return !record.policy(client).lock().isZero()
+                && !client.view().isDevice()
+                && !client.view().retired()
+                && ClientUploadQuota.limit(record, client).isEmpty();
+    }
+
+    /** Policies that lock for longer than before, with their locks. */
+    static List<String> locked(StateQueries before, StateQueries after) {
+        return after.state().resources(Resource.Type.POLICY).stream()
+                .map(r -> PolicyResource.of(r.resource()))
+                .filter(p ->
+                        before.state()
+                                        .resource(Resource.Type.POLICY, p.name())
+                                        .map(r -> PolicyResource.of(r.resource()).lock())
+                                        .orElse(java.time.Duration.ZERO)
+                                        .compareTo(p.lock())
+                                < 0)
+                .map(p -> p.name() + " for " + io.holdfast.standard.Retention.of(p.lock()))
+                .toList();
+    }
+}

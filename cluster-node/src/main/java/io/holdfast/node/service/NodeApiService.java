@@ -1,0 +1,705 @@
+package io.holdfast.node.service;
+
+import io.holdfast.modeswitch.AckPolicy;
+import io.holdfast.modeswitch.FailoverProfile;
+import io.holdfast.node.api.AlertApi.AlertTrial;
+import io.holdfast.node.api.AlertApi.AlertTried;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.CoreApi;
+import io.holdfast.node.api.EndingView;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.ExpiryView;
+import io.holdfast.node.api.FailoverView;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.GcPlanView;
+import io.holdfast.node.api.GcView;
+import io.holdfast.node.api.HealthView;
+import io.holdfast.node.api.HoldView;
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.LossLedgerView;
+import io.holdfast.node.api.MetricsView;
+import io.holdfast.node.api.MoveView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.PreflightView;
+import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.RehearsalView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.RetentionView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.SealedPiece;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StorageView;
+import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.node.api.VerificationView;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.jobs.DrProtectionRecorder;
+import io.holdfast.node.jobs.JobProgressTracker;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.rehearsal.RehearsalRunner;
+import io.holdfast.node.retention.GcCoordinator;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.site.TopologyManager;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.stores.StorageFailoverManager;
+import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.node.view.ReturnedSiteViews;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.DivergentResource;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements the node's public API. Reads use the locally applied state, except for data that only the leader has (running jobs).
+ * Writes are served by the active site's leader; other nodes forward them at most once. A failover is served by the node that
+ * receives it.
+ *
+ * <p>Longer than 700 lines because it is a flat list of the API's calls, each of which only says where it is served.
+ */
+public final class NodeApiService implements CoreApi {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeApiService.class);
+    private static final Set<String> SANDBOX_ROLES =
+            Set.of(NodeConfig.STORAGE, NodeConfig.CATALOG_SERVER);
+
+    private final String self;
+    private final RaftClusterStateStore log;
+    private final SiteStateMachineDriver site;
+    private final JobProgressTracker journal;
+    private final StatusService status;
+    private final NodeMetrics metrics;
+    private final RehearsalRunner rehearsals;
+    private final StorageFailoverManager storages;
+    private final StoreVerifyService verifications;
+    private final GcCoordinator gc;
+    private final TopologyManager roster;
+    private final AlertService alerts;
+    private final CertificateManager certificates;
+    private final ResourceService resources;
+    private final PieceService pieces;
+    private final JobService work;
+    private final Function<Endpoint, NodeApi> nodes;
+    private final LeaderRouter router;
+    private final ForwardedSwitchovers movesSentOn = new ForwardedSwitchovers();
+
+    public NodeApiService(
+            String self,
+            RaftClusterStateStore log,
+            SiteStateMachineDriver site,
+            JobRunner jobs,
+            JobProgressTracker journal,
+            DrProtectionRecorder marker,
+            NodeRpcClients peers,
+            StatusService status,
+            WriteAckWaiter acks,
+            NodeMetrics metrics,
+            RehearsalRunner rehearsals,
+            GcCoordinator gc,
+            TopologyManager roster,
+            AlertService alerts,
+            CertificateManager certificates,
+            Function<Endpoint, NodeApi> nodes,
+            InstantSource clock,
+            RandomGenerator random) {
+        this.self = self;
+        this.log = log;
+        this.site = site;
+        this.journal = journal;
+        this.status = status;
+        this.router = new LeaderRouter(self, log, site, acks, nodes);
+        this.metrics = metrics;
+        this.rehearsals = rehearsals;
+        this.storages = new StorageFailoverManager(log, peers);
+        this.verifications = new StoreVerifyService(log, peers);
+        this.gc = gc;
+        this.roster = roster;
+        this.alerts = alerts;
+        this.certificates = certificates;
+        this.pieces = new PieceService(this::lookup, peers, marker, status);
+        this.resources = new ResourceService(log, gc, pieces::need, clock);
+        this.work =
+                new JobService(
+                        this::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
+        this.nodes = nodes;
+    }
+
+    /** The request router, for the other parts of the API. */
+    public LeaderRouter serving() {
+        return router;
+    }
+
+    /** @throws ApiException UNAVAILABLE while this node has not received the cluster state */
+    private StateQueries lookup() {
+        if (!log.state().isSeeded()) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "Node " + self + " has not received the cluster state yet",
+                    "Ask another node, or try again; see: holdfast status",
+                    site.epoch().toString(),
+                    site.role(),
+                    null);
+        }
+        return StateQueries.in(log.state());
+    }
+
+    // ---------------------------------------------------------------- status
+
+    @Override
+    public StatusView status() {
+        router.wake();
+        return status.status();
+    }
+
+    @Override
+    public HealthView health() {
+        return status.health();
+    }
+
+    @Override
+    public MetricsView metrics() {
+        return metrics.view();
+    }
+
+    @Override
+    public List<AlertTried> testAlert(AlertTrial trial) {
+        return alerts.test(trial, this::api);
+    }
+
+    // ---------------------------------------------------------------- resources
+
+    @Override
+    public List<ResourceView> resources(@Nullable String type) {
+        return router.read(leader -> leader.resources(type), () -> resources.resources(type));
+    }
+
+    @Override
+    public List<ClientView> clients() {
+        return router.read(NodeApi::clients, resources::clients);
+    }
+
+    @Override
+    public Saved<ResourceView> putResource(ResourceView view) {
+        if (view.type().equals(Resource.Type.INVITATION.word())) {
+            return router.saveAnyway(l -> l.putResource(view), () -> resources.put(view));
+        }
+        return router.save(
+                "the write of " + view.type() + " " + view.name(),
+                leader -> leader.putResource(view),
+                () -> resources.put(view));
+    }
+
+    @Override
+    public Saved<UUID> deleteResource(UUID id) {
+        return router.save(
+                "the deletion of resource " + id,
+                leader -> leader.deleteResource(id),
+                () -> resources.delete(id));
+    }
+
+    @Override
+    public ForecastView forecast(Requests.Changes changes) {
+        return router.write(leader -> leader.forecast(changes), () -> resources.forecast(changes));
+    }
+
+    @Override
+    public Saved<List<ResourceView>> change(Requests.Changes changes) {
+        return router.save(
+                "the changes of the cluster state",
+                leader -> leader.change(changes),
+                () -> resources.change(changes));
+    }
+
+    // ---------------------------------------------------------------- jobs
+
+    @Override
+    public JobView startBackup(Requests.Backup request) {
+        return router.write(
+                leader -> leader.startBackup(request), () -> work.backup(request, false));
+    }
+
+    /** Starts a backup that is due, and leaves a FAILED job where the ack policy forbids it. */
+    public JobView startScheduled(Requests.Backup request) {
+        return router.write(
+                leader -> leader.startBackup(request), () -> work.backup(request, true));
+    }
+
+    /** Under ack policy protection no backup begins that cannot become green now. */
+    public void requireGreenIsPossible(StateQueries lookup, Client client) {
+        work.requireGreenIsPossible(lookup, client);
+    }
+
+    @Override
+    public JobView startRestore(Requests.Restore request) {
+        return router.write(leader -> leader.startRestore(request), () -> work.restore(request));
+    }
+
+    @Override
+    public List<JobView> jobs(Requests.JobFilter filter) {
+        return router.read(leader -> leader.jobs(filter), () -> work.jobs(filter));
+    }
+
+    @Override
+    public JobView job(UUID id) {
+        return withLogsElsewhere(router.read(leader -> leader.job(id), () -> work.job(id)));
+    }
+
+    /** Adds what other nodes heard of a job that this process did not follow to its end. */
+    private JobView withLogsElsewhere(JobView view) {
+        boolean askedByNode = Caller.current().filter(Caller::isNode).isPresent();
+        if (view.state() == JobView.State.OPEN || journal.heardEnd(view.id()) || askedByNode) {
+            return view;
+        }
+        List<JobView.LogLine> lines = view.log();
+        for (NodeAddress node : status.reachable()) {
+            try {
+                lines =
+                        JobProgressTracker.join(
+                                lines,
+                                ScopedValue.where(Caller.CURRENT, new Caller("node", self, null))
+                                        .call(() ->
+                                                nodes.apply(
+                                                                Endpoint.of(
+                                                                        node.host(),
+                                                                        node.restPort()))
+                                                        .job(view.id())
+                                                        .log()));
+            } catch (ApiException e) {
+                LOG.info(
+                        "Lines of job {} at node {} are not shown: {}",
+                        view.id(),
+                        node.id(),
+                        e.getMessage());
+            }
+        }
+        return view.withLog(lines);
+    }
+
+    @Override
+    public JobView cancelJob(UUID id) {
+        return router.write(leader -> leader.cancelJob(id), () -> work.cancel(id));
+    }
+
+    // ---------------------------------------------------------------- pieces
+
+    @Override
+    public List<PieceView> pieces(Requests.PieceFilter filter) {
+        return router.read(leader -> leader.pieces(filter), () -> pieces.pieces(filter));
+    }
+
+    @Override
+    public PieceView piece(UUID id) {
+        return router.read(leader -> leader.piece(id), () -> pieces.piece(id));
+    }
+
+    @Override
+    public SealedPiece sealedPiece(UUID id) {
+        return router.read(leader -> leader.sealedPiece(id), () -> pieces.sealedPiece(id));
+    }
+
+    @Override
+    public List<EntryView> ls(Requests.Listing request) {
+        return router.read(leader -> leader.ls(request), () -> pieces.ls(request));
+    }
+
+    // ---------------------------------------------------------------- sites
+
+    @Override
+    public PreflightView failoverPreflight() {
+        router.wake();
+        return site.preflight().alsoSeen(status.deadHere());
+    }
+
+    @Override
+    public FailoverView failover(Requests.Failover request) {
+        return site.failover(request);
+    }
+
+    @Override
+    public Saved<String> changeSite(SiteChange request) {
+        return router.saveAnyway(
+                leader -> leader.changeSite(request), () -> roster.change(request));
+    }
+
+    @Override
+    public LossLedgerView lossLedger() {
+        return ApiViewFactory.lossLedger(log.state(), site.lastContactMicros());
+    }
+
+    @Override
+    public Saved<StatusView> autoFailover(Requests.AutoFailover request) {
+        return router.write(
+                leader -> leader.autoFailover(request),
+                () -> {
+                    if (status.status().autoFailover() == null) {
+                        throw new ApiException(
+                                ApiException.Kind.REFUSED,
+                                "This cluster has no witness: DR takes over only on command",
+                                "See: holdfast failover --help");
+                    }
+                    return told(
+                            new StateCommand.SetAutoFailover(
+                                    request.on(),
+                                    requires(request.requires()),
+                                    request.operator(),
+                                    request.reason()));
+                });
+    }
+
+    private static Optional<FailoverProfile.Requires> requires(@Nullable String word) {
+        try {
+            return Optional.ofNullable(word).map(FailoverProfile.Requires::ofWord);
+        } catch (FormatException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    String.valueOf(e.getMessage()),
+                    "See: holdfast auto-failover --help");
+        }
+    }
+
+    /** Writes what no policy binds, and shows the cluster as it is once that is acknowledged. */
+    private Saved<StatusView> told(StateCommand command) {
+        return router.saved(false, log.noting(() -> log.submit(command))).with(status.status());
+    }
+
+    @Override
+    public Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request) {
+        AckPolicy policy;
+        try {
+            policy = AckPolicy.ofWord(request.policy());
+        } catch (FormatException e) {
+            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+        }
+        return router.write(
+                leader -> leader.ackPolicy(request),
+                () ->
+                        told(
+                                new StateCommand.SetAckPolicy(
+                                        policy, request.operator(), request.reason())));
+    }
+
+    @Override
+    public SwitchoverView switchover(Requests.Switchover request) {
+        return router.write(
+                leader ->
+                        movesSentOn.sendOn(
+                                request.operation(), leader, () -> leader.switchover(request)),
+                () -> {
+                    requireNew(request);
+                    return site.switchover(request);
+                });
+    }
+
+    /**
+     * A switchover leaves no leader behind that remembers it: the cluster state does, so that a node which kept an operator's
+     * request cannot send it again when the cluster is home.
+     */
+    private void requireNew(Requests.Switchover request) {
+        UUID operation = request.operation();
+        if (operation == null || site.move(operation).isPresent()) {
+            return;
+        }
+        if (!log.isFirst(
+                new StateCommand.AuditNote(
+                        request.operator(), "asked for a switchover", operation.toString()),
+                operation)) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Refused switchover " + operation + ": it was asked for before",
+                    "See: holdfast status; for another one, run the command again");
+        }
+    }
+
+    @Override
+    public MoveView move(UUID operation) {
+        return (LeaderRouter.isSentOn() ? Optional.<MoveView>empty() : movesSentOn.look(operation))
+                .or(() -> site.move(operation))
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "Node "
+                                        + self
+                                        + " was not asked for a failover or switchover "
+                                        + operation,
+                                "See: holdfast status"));
+    }
+
+    @Override
+    public ReconcileView reconcileReport() {
+        return router.read(NodeApi::reconcileReport, status::reconcile);
+    }
+
+    /** Here, where this node can hold the sandbox; else at the node of the passive site that can. */
+    @Override
+    public RehearsalView rehearse(Requests.Rehearsal request) {
+        boolean sentOn = Caller.current().map(Caller::forwardedBy).isPresent();
+        if (rehearsals.isPossible() || sentOn) {
+            return rehearsals.run(
+                    work.id(request.operation()), request, report -> putResource(report).result());
+        }
+        Mbr mbr = lookup().mbr();
+        Site passive = site.epoch().site().peer();
+        NodeAddress node =
+                status.reachable().stream()
+                        .filter(n -> mbr.siteOf(n.id()).equals(Optional.of(passive)))
+                        .filter(n -> n.roles().containsAll(SANDBOX_ROLES))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.REFUSED,
+                                        "Refused a rehearsal: no node of the passive site "
+                                                + passive.word()
+                                                + " with the roles "
+                                                + SANDBOX_ROLES
+                                                + " answers",
+                                        mbr.has(passive)
+                                                ? "Start it there; see: holdfast status"
+                                                : "First: holdfast site add dr --host HOST",
+                                        site.epoch().toString(),
+                                        site.role(),
+                                        null));
+        return nodes.apply(Endpoint.of(node.host(), node.restPort())).rehearse(request);
+    }
+
+    @Override
+    public Saved<ReconcileView.Setting> reconcileApply(Requests.Reapply request) {
+        return router.save(
+                "the change of item " + request.item(),
+                leader -> leader.reconcileApply(request),
+                () -> {
+                    DivergentResource item = ReturnedSiteViews.item(log.state(), request.item());
+                    Optional<StateCommand> write =
+                            ReturnedSiteViews.write(log.state(), item, request.oursVersion());
+                    if (write.isPresent()) {
+                        log.submit(write.get());
+                        log.submit(
+                                new StateCommand.AuditNote(
+                                        operator(request.operator()),
+                                        "made a change of the returned site here too",
+                                        item.id().toString()));
+                    }
+                    return ReturnedSiteViews.setting(item, log.state());
+                });
+    }
+
+    private static String operator(@Nullable String named) {
+        return named == null ? "operator" : named;
+    }
+
+    @Override
+    public Saved<ReconcileView> reconcileSign(Requests.Sign request) {
+        return router.saveAnyway(
+                leader -> leader.reconcileSign(request),
+                () -> {
+                    if (!Boolean.TRUE.equals(request.dropRevocations())) {
+                        status.reconcile().requireRevocationsApplied();
+                    }
+                    log.state().reports().stream()
+                            .filter(DivergenceReport::isOpen)
+                            .forEach(r ->
+                                    log.submit(
+                                            new StateCommand.ReportSigned(
+                                                    r.lineage(),
+                                                    operator(request.operator()),
+                                                    Optional.ofNullable(request.reason())
+                                                            .orElse(""))));
+                    return status.reconcile();
+                });
+    }
+
+    @Override
+    public List<StorageView> storages() {
+        return router.write(NodeApi::storages, storages::list);
+    }
+
+    @Override
+    public Saved<StorageView> storageFailover(Requests.StorageMove request) {
+        return router.saveAnyway(
+                leader -> leader.storageFailover(request), () -> storages.failover(request));
+    }
+
+    @Override
+    public Saved<StorageView> storageFailback(Requests.StorageMove request) {
+        return router.saveAnyway(
+                leader -> leader.storageFailback(request), () -> storages.failback(request));
+    }
+
+    @Override
+    public VerificationView verify(Requests.Verify request) {
+        UUID piece = request.piece();
+        return router.write(
+                leader -> leader.verify(request),
+                () ->
+                        piece == null
+                                ? verifications.verify(request)
+                                : verifications.verify(request, pieces.row(lookup(), piece)));
+    }
+
+    // ---------------------------------------------------------------- the end of data
+
+    @Override
+    public RetentionView retention() {
+        return router.write(NodeApi::retention, gc::retention);
+    }
+
+    @Override
+    public Saved<List<ExpiryView>> expire(Requests.Expire request) {
+        return router.save(
+                "the expiry",
+                leader -> leader.expire(request),
+                () -> gc.lifetimes().expire(request));
+    }
+
+    @Override
+    public List<EndingView> endings() {
+        return router.read(NodeApi::endings, () -> gc.lifetimes().endings());
+    }
+
+    @Override
+    public Saved<List<EndingView>> takeBack(Requests.TakeBack request) {
+        return router.save(
+                "the undelete",
+                leader -> leader.takeBack(request),
+                () -> gc.lifetimes().takeBack(request));
+    }
+
+    @Override
+    public List<HoldView> holds() {
+        return router.read(NodeApi::holds, () -> gc.lifetimes().holds());
+    }
+
+    @Override
+    public Saved<HoldView> hold(Requests.Hold request) {
+        UUID id = work.id(request.operation());
+        return router.save(
+                "the hold", leader -> leader.hold(request), () -> gc.lifetimes().hold(request, id));
+    }
+
+    @Override
+    public Saved<HoldView> release(Requests.Release request) {
+        return router.save(
+                "the release",
+                leader -> leader.release(request),
+                () -> gc.lifetimes().release(request));
+    }
+
+    @Override
+    public GcView gc() {
+        return router.write(NodeApi::gc, gc::view);
+    }
+
+    @Override
+    public GcView collect() {
+        return router.write(NodeApi::collect, gc::collect);
+    }
+
+    @Override
+    public GcView confirmClock() {
+        return router.write(NodeApi::confirmClock, gc::confirmClock);
+    }
+
+    @Override
+    public GcPlanView gcPlan() {
+        return router.write(NodeApi::gcPlan, gc::plan);
+    }
+
+    @Override
+    public Saved<GcView> abandonSite(Requests.Abandon request) {
+        return router.saveAnyway(leader -> leader.abandonSite(request), () -> gc.abandon(request));
+    }
+
+    // ---------------------------------------------------------------- certificates
+
+    @Override
+    public List<CertificateView> certificates() {
+        List<CertificateView> all = new ArrayList<>(certificates.known());
+        if (LeaderRouter.isSentOn()) {
+            return all;
+        }
+        List<NodeAddress> reachable = status.reachable();
+        for (NodeAddress node : lookup().mbr().others(self)) {
+            try {
+                if (!reachable.contains(node)) {
+                    all.add(CertificateManager.unanswered(node));
+                    continue;
+                }
+                api(node).certificates().stream()
+                        .filter(c -> c.holder().equals(node.id()))
+                        .filter(c ->
+                                c.chain() != null
+                                        || c.identity().startsWith(PeerIdentity.AGENT + "/"))
+                        .forEach(all::add);
+            } catch (ApiException e) {
+                all.add(CertificateManager.unanswered(node));
+            }
+        }
+        return all;
+    }
+
+    private NodeApi api(NodeAddress node) {
+        return nodes.apply(Endpoint.of(node.host(), node.restPort()));
+    }
+
+    @Override
+    public String certifyAgent(AgentToCertify agent) {
+        return router.write(
+                leader -> leader.certifyAgent(agent), () -> certificates.certify(agent));
+    }
+
+    @Override
+    public List<String> renewCertificates(Renewals renewals) {
+        List<String> renewed = new ArrayList<>(certificates.renew(renewals));
+        if (!LeaderRouter.isSentOn()) {
+            for (NodeAddress node : lookup().mbr().others(self)) {
+                try {
+                    renewed.addAll(api(node).renewCertificates(renewals));
+                } catch (ApiException e) {
+                    if (e.kind() != ApiException.Kind.UNAVAILABLE) {
+                        throw e;
+                    }
+                    LOG.info("Node {} is not renewed: {}", node.id(), e.getMessage());
+                }
+            }
+        }
+        return renewed;
+    }
+
+    @Override
+    public Saved<ResourceView> revoke(Revoke request) {
+        return router.saveAnyway(
+                leader -> leader.revoke(request), () -> certificates.revoke(request, work.newId()));
+    }
+
+    @Override
+    public IdentifierView resolve(String identifier) {
+        try {
+            return lookup().view(identifier);
+        } catch (FormatException e) {
+            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.OwnerPortalData;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.view.OwnerHealthChecks.Topic;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValueCache;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Resource;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Collects the health facts about data owners and portals. Recomputed when those resources change, and every minute. Thread-safe. */
+public final class OwnerHealthCollector {
+    /** So long before its end a portal's certificate is named. */
+    private static final Duration WARNED = Duration.ofDays(30);
+
+    private static final Duration KEPT = Duration.ofMinutes(1);
+    private static final List<Resource.Type> MADE_OF =
+            List.of(
+                    Resource.Type.OWNER,
+                    Resource.Type.OWNER_NOTE,
+                    Resource.Type.VERDICT,
+                    Resource.Type.ACCOUNT,
+                    Resource.Type.PORTAL);
+
+    /** By the list of clients that they were made of. */
+    private static final DerivedValueCache.Key<Found> FOUND = new DerivedValueCache.Key<>();
+
+    /** @param of the very lists of the other types */
+    private record Found(
+            List<? extends List<VersionedResource>> of, Instant at, List<Fact> facts) {}
+
+    private OwnerHealthCollector() {}
+
+    /** For status and alerts. */
+    @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
+    public static Stream<Fact> of(ClusterState state, Instant now) {
+        List<? extends List<VersionedResource>> lists =
+                MADE_OF.stream().map(state::resources).toList();
+        return state
+                .resources(Resource.Type.CLIENT)
+                .derived()
+                .get(
+                        FOUND,
+                        before ->
+                                Duration.between(before.at(), now).abs().compareTo(KEPT) < 0
+                                        && IntStream.range(0, lists.size())
+                                                .allMatch(i -> lists.get(i) == before.of().get(i)),
+                        () -> new Found(lists, now, find(state, now)))
+                .facts()
+                .stream();
+    }
+
+    private static List<Fact> find(ClusterState state, Instant now) {
+        return Stream.of(
+                        RestoreTestVerdicts.facts(state, now),
+                        asking(state),
+                        declined(state),
+                        orphaned(state),
+                        portals(state, now))
+                .flatMap(some -> some)
+                .toList();
+    }
+
+    private static Stream<StateQueries.Client> inUse(ClusterState state, Stream<UUID> ids) {
+        StateQueries record = StateQueries.in(state);
+        return ids.flatMap(id -> record.client(id).stream())
+                .filter(client -> !client.view().retired());
+    }
+
+    /** An owner who was satisfied since waits for nothing. */
+    private static Stream<Fact> asking(ClusterState state) {
+        StateQueries record = StateQueries.in(state);
+        return new TreeMap<>(OwnerPortalData.newestMessages(state))
+                .entrySet().stream()
+                        .filter(last -> last.getValue().ofOwner())
+                        .filter(last ->
+                                RestoreTestVerdicts.of(state, last.getKey()).stream()
+                                        .noneMatch(v ->
+                                                RestoreTestVerdicts.isGood(v)
+                                                        && RestoreTestVerdicts.beganMicros(v)
+                                                                > last.getValue().at().micros()))
+                        .flatMap(last ->
+                                record
+                                        .client(last.getKey())
+                                        .<Fact>map(client ->
+                                                new Fact.OfOwners(
+                                                        Topic.ASKS,
+                                                        client.view().name(),
+                                                        last.getValue().at().micros()))
+                                        .stream());
+    }
+
+    private static Stream<Fact> declined(ClusterState state) {
+        return inUse(state, OwnerPortalData.declined(state))
+                .filter(client ->
+                        OwnerPortalData.handover(
+                                        state, state.resource(client.id()).orElseThrow().resource())
+                                .map(OwnerApi.Handover::declinedBy)
+                                .isPresent())
+                .map(client -> new Fact.OfOwners(Topic.DECLINED, client.view().name(), 0));
+    }
+
+    private static Stream<Fact> orphaned(ClusterState state) {
+        return state.resources(Resource.Type.OWNER).stream()
+                .map(owner -> ClientOwnership.read(owner))
+                .filter(owner ->
+                        ClientOwnership.people(state, owner).isEmpty()
+                                && inUse(
+                                                state,
+                                                ClientOwnership.clientsOfOwner(state, owner.name())
+                                                        .stream())
+                                        .findAny()
+                                        .isPresent())
+                .map(owner -> new Fact.OfOwners(Topic.ORPHANED, owner.name(), 0));
+    }
+
+    private static Stream<Fact> portals(ClusterState state, Instant now) {
+        return state.resources(Resource.Type.PORTAL).stream()
+                .map(VersionedResource::resource)
+                .flatMap(portal ->
+                        until(portal)
+                                .filter(end -> end.isBefore(now.plus(WARNED)))
+                                .<Fact>map(end ->
+                                        new Fact.OfOwners(
+                                                Topic.PORTAL_ENDS,
+                                                portal.name(),
+                                                end.toEpochMilli() * 1000))
+                                .stream());
+    }
+
+    private static Optional<Instant> until(Resource portal) {
+        try {
+            return Optional.of(Instant.parse(portal.info().getOrDefault("until", "")));
+        } catch (DateTimeParseException e) {
+            return Optional.empty(); // no command has written it
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.methods.MethodPushService;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Finds the changes to the resource DB that reduce protection without losing anything at once. Pure. */
+final class ProtectionDowngradeFinder {
+    private static final Set<String> EVERYTHING = Set.of("*", "**", "/*", "/**", "**/*");
+
+    private ProtectionDowngradeFinder() {}
+
+    /** A sentence for each kind of weakening, however many clients it concerns. */
+    static List<String> of(StateQueries before, StateQueries after) {
+        Map<String, List<String>> clients = new LinkedHashMap<>();
+        Set<String> had = MethodPushService.available(before.state());
+        Set<String> has = MethodPushService.available(after.state());
+        for (Client now : after.clients()) {
+            Optional<Client> old = before.client(now.id());
+            List<String> lacked = old.map(was -> lacking(was, had)).orElse(List.of());
+            Stream.concat(
+                            old.stream().flatMap(was -> of(before, was, after, now).stream()),
+                            lacking(now, has).stream()
+                                    .filter(method -> !lacked.contains(method))
+                                    .map(ProtectionDowngradeFinder::noMethod))
+                    .forEach(what ->
+                            clients.computeIfAbsent(what, _ -> new ArrayList<>())
+                                    .add(now.view().name()));
+        }
+        List<String> lines = new ArrayList<>();
+        clients.forEach((what, names) ->
+                lines.add(
+                        "Client "
+                                + names.getFirst()
+                                + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "")
+                                + ": "
+                                + what
+                                + "."));
+        Set<String> unserved = unserved(after);
+        unserved.removeAll(unserved(before));
+        lines.addAll(unserved);
+        Set<String> unowned = unowned(after, after);
+        unowned.removeAll(unowned(before, after));
+        lines.addAll(unowned);
+        return lines;
+    }
+
+    /** The methods of a client's sources that no agent has, or can be brought. */
+    private static List<String> lacking(Client client, Set<String> available) {
+        return client.view().isDevice() || client.view().retired()
+                ? List.of()
+                : client.view().methods().stream().filter(m -> !available.contains(m)).toList();
+    }
+
+    private static String noMethod(String method) {
+        return "method '%s' is neither built in (%s) nor in the repository, so its source will fail. Correct the name, or add the method's package"
+                .formatted(method, String.join(", ", Source.BUILT_IN));
+    }
+
+    /** Names that lead to nobody, as a typing error makes them. While there will be no owner at all, what clients carry is a mere label. */
+    private static Set<String> unowned(StateQueries record, StateQueries after) {
+        ClusterState state = record.state();
+        Set<String> lines = new TreeSet<>();
+        if (after.state().resources(Resource.Type.OWNER).isEmpty()) {
+            return lines;
+        }
+        for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
+            OwnerResource owner = ClientOwnership.read(one);
+            owner.people().stream()
+                    .filter(person -> ClientOwnership.account(state, person).isEmpty())
+                    .forEach(person ->
+                            lines.add(
+                                    "Owner "
+                                            + owner.name()
+                                            + ": "
+                                            + person
+                                            + " is not a user of the role data-owner, and cannot sign in for it."));
+        }
+        for (Client client : record.clients()) {
+            if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
+                lines.add(
+                        "Client "
+                                + client.view().name()
+                                + ": there is no owner "
+                                + client.view().owner()
+                                + ", so nobody sees it in the portal.");
+            }
+        }
+        return lines;
+    }
+
+    private static List<String> of(
+            StateQueries before, Client was, StateQueries after, Client now) {
+        List<String> found = new ArrayList<>();
+        PolicyResource old = before.policy(was);
+        PolicyResource next = after.policy(now);
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            if (next.retentionAt(site).isSurelyShorterThan(old.retentionAt(site))) {
+                found.add(
+                        "site %s keeps backups for %s instead of %s, also those that it has"
+                                .formatted(
+                                        site.word(),
+                                        next.retentionAt(site),
+                                        old.retentionAt(site)));
+            }
+        }
+        if (next.greenAt().compareTo(old.greenAt()) < 0) {
+            found.add(
+                    "a backup is green at "
+                            + next.greenAt().word()
+                            + ", before the other site has its data");
+        }
+        if (next.lock().compareTo(old.lock()) < 0) {
+            found.add("new backups are no longer locked for " + Retention.of(old.lock()));
+        }
+        if (was.view().critical() && !now.view().critical()) {
+            found.add("no longer critical");
+        }
+        if (excludesAll(now) && !excludesAll(was)) {
+            found.add("its excludes match everything");
+        }
+        return found;
+    }
+
+    private static boolean excludesAll(Client client) {
+        List<String> patterns = client.view().rules().exclude();
+        return patterns.stream().anyMatch(EVERYTHING::contains)
+                && patterns.stream().noneMatch(p -> p.startsWith("!"));
+    }
+
+    /** Storages and catalogs that are dialled where no node has that role. */
+    private static Set<String> unserved(StateQueries record) {
+        Set<String> lines = new TreeSet<>();
+        record.devices()
+                .forEach(d ->
+                        unserved(
+                                record,
+                                d.storage(),
+                                NodeConfig.STORAGE,
+                                "Device " + d.name(),
+                                lines));
+        record.catalogs()
+                .forEach(c ->
+                        unserved(
+                                record,
+                                c.address(),
+                                NodeConfig.CATALOG_SERVER,
+                                "Catalog " + c.name(),
+                                lines));
+        return lines;
+    }
+
+    /** Any node takes up a catalog that the cluster state places on it. */
+    private static boolean serves(NodeAddress node, String role) {
+        return role.equals(NodeConfig.CATALOG_SERVER) || node.roles().contains(role);
+    }
+
+    private static void unserved(
+            StateQueries record, Endpoint logical, String role, String what, Set<String> lines) {
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            record.at(logical, site)
+                    .filter(at ->
+                            record.mbr().nodes(site).stream()
+                                    .noneMatch(n -> n.host().equals(at.host()) && serves(n, role)))
+                    .ifPresent(at ->
+                            lines.add(
+                                    "%s: site %s has no %s at %s, so no backup gets there."
+                                            .formatted(what, site.word(), role, at)));
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package io.holdfast.agent.orders;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.DomainMove;
+import io.holdfast.agent.proto.v1.DomainMoveTerms;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.auth.SignedBytes;
+import io.holdfast.transport.pki.DerValidator;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.WireCodec;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Creates and decrypts the order that moves a client to another dedup domain. It holds the domain's secret, encrypted for each of
+ * the client's agents, and its recovery key. Only an administrator may sign one, because choosing the recovery key gives access to
+ * the client's backups. Stateless.
+ */
+public final class DomainMoveOrderCrypto {
+    private static final String PURPOSE = "holdfast domain move 1";
+
+    private DomainMoveOrderCrypto() {}
+
+    /**
+     * Makes a move.
+     *
+     * @param number counts the client's moves, from 1
+     * @param agents the keys in the certificates of the client's agents
+     */
+    public static DomainMove make(
+            UUID client,
+            int number,
+            UUID domain,
+            byte[] domainSecret,
+            PublicKey recoveryKey,
+            List<PublicKey> agents,
+            TlsMaterial administrator) {
+        DomainMoveTerms.Builder terms =
+                DomainMoveTerms.newBuilder()
+                        .setClient(WireCodec.bytes(client))
+                        .setNumber(number)
+                        .setDomain(WireCodec.bytes(domain))
+                        .setRecoveryKey(ByteString.copyFrom(recoveryKey.getEncoded()));
+        for (PublicKey agent : agents) {
+            byte[] slot =
+                    KeySlot.sealFor(
+                            agent,
+                            KeySlot.Content.DOMAIN_SECRET,
+                            KeySlot.subject(domain),
+                            domainSecret,
+                            new SecureRandom());
+            terms.addRecipientsBuilder()
+                    .setKey(ByteString.copyFrom(agent.getEncoded()))
+                    .setSlot(ByteString.copyFrom(slot));
+        }
+        ByteString bytes = terms.build().toByteString();
+        SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, administrator);
+        return DomainMove.newBuilder()
+                .setTerms(bytes)
+                .setSignature(signed.signature())
+                .addAllChain(signed.chain())
+                .build();
+    }
+
+    /** What a move says, without a check of its signature. @throws FormatException when it is malformed */
+    public static DomainMoveTerms terms(DomainMove move) {
+        try {
+            return DomainMoveTerms.parseFrom(move.getTerms());
+        } catch (InvalidProtocolBufferException e) {
+            throw new FormatException(
+                    "domain move", move.getTerms().size() + " bytes", 0, "its terms");
+        }
+    }
+
+    /** The sealed secret for the agent with this key; empty when that agent was enrolled after the move. */
+    public static Optional<ByteString> slotFor(DomainMove move, PublicKey agent) {
+        ByteString key = ByteString.copyFrom(agent.getEncoded());
+        return terms(move).getRecipientsList().stream()
+                .filter(recipient -> recipient.getKey().equals(key))
+                .map(DomainMoveTerms.Recipient::getSlot)
+                .findFirst();
+    }
+
+    /**
+     * An agent's keys after a move.
+     *
+     * @throws GeneralSecurityException unless an administrator has signed the move for this agent
+     */
+    public static ClientKeys follow(DomainMove move, ClientKeys keys, TlsMaterial agent)
+            throws GeneralSecurityException {
+        new SignedBytes(move.getSignature(), move.getChainList())
+                .requireAdministrator(PURPOSE, move.getTerms(), agent);
+        DomainMoveTerms terms = terms(move);
+        if (!terms.getClient().equals(WireCodec.bytes(keys.client()))) {
+            throw new GeneralSecurityException("the move is another client's");
+        }
+        ByteString slot =
+                slotFor(move, agent.chain().getFirst().getPublicKey())
+                        .orElseThrow(() ->
+                                new GeneralSecurityException(
+                                        "it joined after the move, with an older join command"));
+        UUID domain = WireCodec.uuid(terms.getDomain(), "dedup domain");
+        PublicKey recoveryKey = DerValidator.publicKey("EC", terms.getRecoveryKey().toByteArray());
+        byte[] secret;
+        try {
+            secret =
+                    KeySlot.open(
+                            slot.toByteArray(),
+                            agent.key(),
+                            KeySlot.Content.DOMAIN_SECRET,
+                            KeySlot.subject(domain));
+        } catch (WrongKey e) {
+            throw new GeneralSecurityException(e.getMessage(), e);
+        }
+        try {
+            return keys.movedTo(domain, secret, recoveryKey, new SecureRandom());
+        } finally {
+            Arrays.fill(secret, (byte) 0);
+        }
+    }
+}

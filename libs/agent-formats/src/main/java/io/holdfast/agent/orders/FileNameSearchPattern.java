@@ -1,0 +1,117 @@
+package io.holdfast.agent.orders;
+
+import com.google.common.base.Ascii;
+import io.holdfast.common.PathEscaper;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
+import java.nio.charset.StandardCharsets;
+import java.text.Normalizer;
+import java.util.Arrays;
+import java.util.function.Function;
+
+/**
+ * A file name search pattern. Plain text matches any name that contains it. With {@code *} (any characters) or {@code ?} (one) the
+ * whole name must match; with a slash, the path is matched instead. Case and Unicode normalization are ignored. Names are matched
+ * in their {@link PathEscaper} form.
+ *
+ * <p>Uses no regular expressions, so matching takes O(pattern length * name length). Immutable.
+ */
+public final class FileNameSearchPattern {
+    /** Paths in one answer. */
+    public static final int MAX_PATHS = 500;
+
+    /** Versions of one path in an answer. */
+    public static final int MAX_VERSIONS = 50;
+
+    /** The longest pattern. */
+    public static final int MAX_CHARS = 300;
+
+    private final String text;
+    private final boolean wild;
+    private final boolean ofPath;
+
+    /** @throws FormatException when it is empty or too long */
+    public FileNameSearchPattern(String typed) {
+        if (typed.isEmpty() || typed.length() > MAX_CHARS) {
+            throw new FormatException(
+                    "pattern", typed.length() + " characters", 0, "1 to " + MAX_CHARS);
+        }
+        this.wild = typed.contains("*") || typed.contains("?");
+        this.ofPath = typed.contains("/");
+        this.text = (wild && ofPath && !typed.startsWith("/") ? "*" : "") + fold(typed);
+    }
+
+    /** How well a path fits; better ones come first. */
+    public enum Fit {
+        /** It is called just that. */
+        EXACTLY,
+        /** It contains the text, or fits the wildcards. */
+        LOOSELY,
+        /** It is not meant. */
+        NOT
+    }
+
+    /** Judges an absolute path. */
+    public Fit fit(byte[] path) {
+        int length = path.length;
+        int from = length;
+        boolean plain = true;
+        while (from > 0 && (ofPath || path[from - 1] != '/')) {
+            byte sign = path[--from];
+            plain &= sign >= ' ' && sign != '\\' && sign != 0x7f;
+        }
+        String name =
+                plain
+                        ? Ascii.toLowerCase(
+                                new String(path, from, length - from, StandardCharsets.ISO_8859_1))
+                        : fold(PathEscaper.of(Arrays.copyOfRange(path, from, length)));
+        if (name.equals(text)) {
+            return Fit.EXACTLY;
+        }
+        return (wild ? fitsWildcards(name) : name.contains(text)) ? Fit.LOOSELY : Fit.NOT;
+    }
+
+    private static String fold(String text) {
+        // A sigma has a lower case of its own at the end of a word, and a pattern may end anywhere.
+        return Letters.lower(Letters.normal(text, Normalizer.Form.NFC)).replace('ς', 'σ');
+    }
+
+    /** After a mismatch only the last star takes one more sign: what an earlier one could take, that one can too. */
+    private boolean fitsWildcards(String name) {
+        int next = 0;
+        int afterStar = -1;
+        int starEnd = 0;
+        for (int at = 0; at < name.length(); ) {
+            int wanted = next < text.length() ? text.charAt(next) : -1;
+            if (wanted == '*') {
+                afterStar = ++next;
+                starEnd = at;
+            } else if (wanted == '?' || wanted == name.charAt(at)) {
+                at += wanted == '?' ? Character.charCount(name.codePointAt(at)) : 1;
+                next++;
+            } else if (afterStar >= 0) {
+                next = afterStar;
+                at = ++starEnd;
+            } else {
+                return false;
+            }
+        }
+        while (next < text.length() && text.charAt(next) == '*') {
+            next++;
+        }
+        return next == text.length();
+    }
+
+    /**
+     * Says how well absolute paths fit; the root's is empty.
+     *
+     * @param exact whether the text is one path, as {@link PathEscaper} spells it, and no {@link FileNameSearchPattern}
+     */
+    public static Function<byte[], Fit> judge(String text, boolean exact) {
+        if (!exact) {
+            return new FileNameSearchPattern(text)::fit;
+        }
+        byte[] meant = PathEscaper.readings(text.equals("/") ? "" : text).getFirst();
+        return path -> Arrays.equals(meant, path) ? Fit.EXACTLY : Fit.NOT;
+    }
+}

@@ -1,0 +1,286 @@
+package io.holdfast.agent.orders;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.GroupOrder;
+import io.holdfast.agent.proto.v1.GroupOrderBody;
+import io.holdfast.agent.proto.v1.GroupReference;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.TagRule;
+import io.holdfast.transport.auth.SignedBytes;
+import io.holdfast.transport.pki.DerValidator;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.KDF;
+import javax.crypto.KeyAgreement;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.HKDFParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Creates and opens group restore orders, which grant a few pieces to thousands of devices. An operator decrypts the pieces with
+ * the passphrase and signs the mapping of tags to pieces. A relaying server cannot read a piece, change a rule or add a device.
+ * Stateless.
+ *
+ * <pre>
+ * K          the job's key, 16 random bytes
+ * reference  AES-128-GCM(K, nonce = its place as 12 bytes, the root's content key; the root's id as associated data)
+ * pad        K xor HKDF-SHA-256(salt PURPOSE, x of ECDH(ephemeral, device), info = job || client, 16 bytes)
+ * </pre>
+ *
+ * <p>The ephemeral key is signed, and its private half is forgotten. So whoever learns K from a stolen device still
+ * cannot make the pad of another one, and the list of devices need not travel to each of them.
+ */
+public final class GroupRestoreOrderCrypto {
+    /** How long an order is good: it must outlive the wait for a second person, and a failover. */
+    public static final Duration LIFE = Duration.ofDays(7);
+
+    /** Bytes of a pad. */
+    public static final int PAD_BYTES = 16;
+
+    /** A client has a key at each site. */
+    public static final int MOST_PADS = 2;
+
+    private static final String PURPOSE = "holdfast group restore 1";
+    private static final int MAX_BODY_BYTES = 112 << 10;
+
+    private GroupRestoreOrderCrypto() {}
+
+    /** A private P-256 key, wherever it is kept. */
+    public interface Agreement {
+        /** The x coordinate of ECDH with another key. */
+        byte[] with(PublicKey other) throws GeneralSecurityException;
+
+        /** Of a key in memory. */
+        static Agreement of(PrivateKey own) {
+            return other -> {
+                KeyAgreement ecdh = KeyAgreement.getInstance("ECDH");
+                ecdh.init(own);
+                ecdh.doPhase(other, true);
+                return ecdh.generateSecret();
+            };
+        }
+    }
+
+    /** Makes one order and the pads of its devices. Thread-safe; forget it when they are made. */
+    public static final class Maker {
+        private final UUID job;
+        private final PublicKey ephemeral;
+        private final Agreement agreement;
+        private final byte[] key = new byte[PAD_BYTES];
+
+        /** With new keys. */
+        public Maker(UUID job, SecureRandom random) {
+            this(job, random, Agreement::of);
+        }
+
+        /** The same, with another way to use the ephemeral key: a simulation saves the time of ECDH. */
+        public Maker(UUID job, SecureRandom random, Function<PrivateKey, Agreement> using) {
+            KeyPair pair = EcKeys.generate(random);
+            this.job = job;
+            this.ephemeral = pair.getPublic();
+            this.agreement = using.apply(pair.getPrivate());
+            random.nextBytes(key);
+        }
+
+        /**
+         * Signs the order. Call it once: the job's key seals one root for each place.
+         *
+         * @param roots of the reference pieces, as the rules count them
+         */
+        public GroupOrder sign(
+                List<Reference> roots, List<TagRule> rules, Instant now, TlsMaterial operator) {
+            GroupOrderBody.Builder body =
+                    GroupOrderBody.newBuilder()
+                            .setJob(WireCodec.bytes(job))
+                            .setEndMicros(ChronoUnit.MICROS.between(Instant.EPOCH, now.plus(LIFE)))
+                            .setEphemeral(ByteString.copyFrom(ephemeral.getEncoded()));
+            try {
+                for (Reference root : roots) {
+                    Cipher cipher =
+                            cipher(Cipher.ENCRYPT_MODE, key, body.getReferencesCount(), root.id());
+                    body.addReferencesBuilder()
+                            .setRoot(WireCodec.bytes(root.id()))
+                            .setKey(ByteString.copyFrom(cipher.doFinal(root.key())));
+                }
+            } catch (GeneralSecurityException e) {
+                throw new IllegalStateException("This JDK lacks AES-GCM", e);
+            }
+            rules.forEach(rule ->
+                    body.addRulesBuilder()
+                            .setTag(rule.tag())
+                            .setPattern(rule.pattern())
+                            .setReference(rule.reference()));
+            ByteString bytes = body.build().toByteString();
+            SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, operator);
+            return GroupOrder.newBuilder()
+                    .setBody(bytes)
+                    .setSignature(signed.signature())
+                    .addAllChain(signed.chain())
+                    .build();
+        }
+
+        /** The job's key, masked for one key of a client. @throws FormatException when that is no P-256 key */
+        public ByteString pad(UUID client, PublicKey device) {
+            try {
+                return ByteString.copyFrom(xor(key, mask(agreement.with(device), job, client)));
+            } catch (GeneralSecurityException e) {
+                throw new FormatException(
+                        "key of client " + client, device.getAlgorithm(), 0, "EC P-256");
+            }
+        }
+    }
+
+    /** What an order says. */
+    public record Terms(
+            UUID job,
+            Instant end,
+            PublicKey ephemeral,
+            List<GroupReference> references,
+            List<TagRule> rules) {
+        /** Copies the lists. */
+        public Terms {
+            references = List.copyOf(references);
+            rules = List.copyOf(rules);
+        }
+
+        /**
+         * What opens the piece that the rules give to a device's tag, and no other piece.
+         *
+         * @param own the key in the device's certificate
+         * @throws WrongKey when no rule fits, or no pad is for this device
+         */
+        public Reference root(String tag, UUID client, Agreement own, List<ByteString> pads)
+                throws WrongKey {
+            int place =
+                    TagRule.choose(rules, tag)
+                            .orElseThrow(() ->
+                                    new WrongKey(
+                                            "the order: none of its rules fits the tag '"
+                                                    + tag
+                                                    + "'"))
+                            .reference();
+            ChunkId root = WireCodec.chunkId(references.get(place).getRoot());
+            try {
+                byte[] mask = mask(own.with(ephemeral), job, client);
+                for (ByteString pad :
+                        pads.stream()
+                                .limit(MOST_PADS)
+                                .filter(p -> p.size() == PAD_BYTES)
+                                .toList()) {
+                    Cipher cipher =
+                            cipher(Cipher.DECRYPT_MODE, xor(pad.toByteArray(), mask), place, root);
+                    try {
+                        return Reference.of(
+                                root, cipher.doFinal(references.get(place).getKey().toByteArray()));
+                    } catch (AEADBadTagException e) {
+                        // It is for the client's key at the other site.
+                    }
+                }
+            } catch (GeneralSecurityException e) {
+                throw new WrongKey("the order: " + e.getMessage());
+            }
+            throw new WrongKey("the order: it was not made for this device's key");
+        }
+    }
+
+    /**
+     * Parses an order without verifying its signature.
+     *
+     * @throws FormatException when it is none
+     */
+    public static Terms read(GroupOrder order) {
+        try {
+            if (order.getSerializedSize() > MAX_BODY_BYTES) {
+                throw new IOException("it has " + order.getSerializedSize() + " bytes");
+            }
+            GroupOrderBody body = GroupOrderBody.parseFrom(order.getBody());
+            List<TagRule> rules =
+                    body.getRulesList().stream()
+                            .map(rule ->
+                                    new TagRule(
+                                            rule.getTag(), rule.getPattern(), rule.getReference()))
+                            .toList();
+            if (body.getReferencesCount() > TagRule.MOST_REFERENCES
+                    || rules.size() > TagRule.MOST
+                    || rules.stream()
+                            .anyMatch(rule -> rule.reference() >= body.getReferencesCount())) {
+                throw new IOException("its rules do not fit its references");
+            }
+            return new Terms(
+                    WireCodec.uuid(body.getJob(), "job id"),
+                    Instant.EPOCH.plus(body.getEndMicros(), ChronoUnit.MICROS),
+                    DerValidator.publicKey("EC", body.getEphemeral().toByteArray()),
+                    body.getReferencesList(),
+                    rules);
+        } catch (IOException | GeneralSecurityException e) {
+            throw new FormatException(
+                    "group order", String.valueOf(e.getMessage()), 0, "a GroupOrder");
+        }
+    }
+
+    /**
+     * Parses an order and verifies that an operator of this cluster signed it.
+     *
+     * @param judge knows whom its cluster trusts now
+     * @throws WrongKey when nobody has signed it who may restore
+     */
+    public static Terms verify(GroupOrder order, TlsMaterial judge) throws WrongKey {
+        try {
+            new SignedBytes(order.getSignature(), order.getChainList())
+                    .requireOperator(PURPOSE, order.getBody(), judge);
+        } catch (GeneralSecurityException e) {
+            throw new WrongKey("the order: " + e.getMessage());
+        }
+        return read(order);
+    }
+
+    private static byte[] mask(byte[] shared, UUID job, UUID client)
+            throws GeneralSecurityException {
+
+        return KDF.getInstance("HKDF-SHA256")
+                .deriveData(
+                        HKDFParameterSpec.ofExtract()
+                                .addSalt(PURPOSE.getBytes(StandardCharsets.US_ASCII))
+                                .addIKM(shared)
+                                .thenExpand(
+                                        WireCodec.uuids(List.of(job, client)).toByteArray(),
+                                        PAD_BYTES));
+    }
+
+    private static byte[] xor(byte[] one, byte[] other) {
+        byte[] both = new byte[PAD_BYTES];
+        for (int i = 0; i < both.length; i++) {
+            both[i] = (byte) (one[i] ^ other[i]);
+        }
+        return both;
+    }
+
+    private static Cipher cipher(int mode, byte[] key, int place, ChunkId root)
+            throws GeneralSecurityException {
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        byte[] nonce = ByteBuffer.allocate(12).putInt(8, place).array();
+        cipher.init(mode, new SecretKeySpec(key, "AES"), new GCMParameterSpec(128, nonce));
+        cipher.updateAAD(root.bytes());
+        return cipher;
+    }
+}

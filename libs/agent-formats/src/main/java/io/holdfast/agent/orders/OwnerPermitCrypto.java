@@ -1,0 +1,137 @@
+package io.holdfast.agent.orders;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.LendOrder;
+import io.holdfast.agent.proto.v1.Permit;
+import io.holdfast.agent.proto.v1.PermitClient;
+import io.holdfast.agent.proto.v1.PermitClients;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.SignedBytes;
+import io.holdfast.transport.pki.DerValidator;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Signs and verifies permits, which list one data owner's clients and their agent keys. Listed clients grant their pieces to each
+ * other on a node's request. The signing key is certified for this purpose only, which needs the passphrase, so no node can create
+ * a permit or add a reader. Stateless.
+ */
+public final class OwnerPermitCrypto {
+    /** How the id of a signer begins. */
+    public static final String SIGNER = "permit.";
+
+    private static final String PURPOSE = "holdfast permit 1";
+
+    private OwnerPermitCrypto() {}
+
+    /** Makes one for these clients, with the keys of their agents. */
+    public static Permit make(Map<UUID, List<PublicKey>> clients, TlsMaterial signer) {
+        PermitClients.Builder all = PermitClients.newBuilder();
+        new TreeMap<>(clients)
+                .forEach((id, keys) ->
+                        all.addClientBuilder().setId(WireCodec.bytes(id)).addAllKey(encoded(keys)));
+        ByteString bytes = all.build().toByteString();
+        SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, signer);
+        return Permit.newBuilder()
+                .setClients(bytes)
+                .setSignature(signed.signature())
+                .addAllChain(signed.chain())
+                .build();
+    }
+
+    /** The permit of an owner's resource; an empty one where it has none, or that cannot be read. */
+    public static Permit of(Resource owner) {
+        try {
+            return Permit.parseFrom(
+                    Base64.getDecoder()
+                            .decode(owner.optional().getOrDefault(OwnerResource.PERMIT, "")));
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            return Permit.getDefaultInstance();
+        }
+    }
+
+    /** Whether a permit names a client, or a key, beyond these. */
+    public static boolean isWider(Permit permit, Map<UUID, List<PublicKey>> than) {
+        return clients(permit).entrySet().stream()
+                .anyMatch(named -> {
+                    List<PublicKey> keys = than.get(named.getKey());
+                    return keys == null || !encoded(keys).containsAll(named.getValue());
+                });
+    }
+
+    /** Keys as a permit has them. */
+    public static List<ByteString> encoded(List<PublicKey> keys) {
+        return keys.stream().map(key -> ByteString.copyFrom(key.getEncoded())).toList();
+    }
+
+    /** The clients that it names, with the encoded keys of their agents; none when it cannot be read. Nothing is verified. */
+    public static Map<UUID, List<ByteString>> clients(Permit permit) {
+        try {
+            Map<UUID, List<ByteString>> all = new HashMap<>();
+            for (PermitClient client :
+                    PermitClients.parseFrom(permit.getClients()).getClientList()) {
+                all.put(WireCodec.uuid(client.getId(), "client id"), client.getKeyList());
+            }
+            return all;
+        } catch (InvalidProtocolBufferException | FormatException e) {
+            return Map.of();
+        }
+    }
+
+    /**
+     * What an agent answers to an order to lend.
+     *
+     * @throws RuntimeException that tells the caller why it gets no grant
+     */
+    public static Grant lend(LendOrder order, ClientKeys keys, TlsMaterial own) throws IOException {
+        try {
+            Permit permit = order.getPermit();
+            PeerIdentity signer =
+                    new SignedBytes(permit.getSignature(), permit.getChainList())
+                            .verify(PURPOSE, permit.getClients(), own);
+            if (!signer.role().equals(PeerIdentity.OPERATOR) || !signer.id().startsWith(SIGNER)) {
+                throw refused(signer + " has signed its permit, without permission");
+            }
+            Map<UUID, List<ByteString>> clients = clients(permit);
+            PieceHeader piece = PieceHeader.parse(order.getFrame().toByteArray());
+            List<ByteString> named = clients.get(WireCodec.uuid(order.getReader(), "client id"));
+            if (named == null
+                    || !clients.containsKey(piece.record().client())
+                    || !piece.record().client().toString().equals(own.identity().id())) {
+                throw refused("it is another client's, or the permit does not name both clients");
+            }
+            List<PublicKey> readers = new ArrayList<>();
+            for (ByteString key : named) {
+                readers.add(DerValidator.publicKey("EC", key.toByteArray()));
+            }
+            return ReadGrantCrypto.make(piece, piece.open(keys), readers, own);
+        } catch (GeneralSecurityException | WrongKey e) {
+            throw refused(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static RuntimeException refused(String why) {
+        return RpcErrors.refused(
+                "Refused to lend a backup: " + why,
+                "Let an administrator renew the owner's permit");
+    }
+}

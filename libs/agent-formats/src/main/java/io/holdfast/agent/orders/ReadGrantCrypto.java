@@ -1,0 +1,124 @@
+package io.holdfast.agent.orders;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.GrantSlots;
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.auth.SignedBytes;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.util.List;
+
+/**
+ * Creates and opens grants, which let one client read one piece of another. A grant is the piece's root key, encrypted for the
+ * reader's certificate key and signed by the piece's client or an operator with the passphrase. Servers can relay grants but not
+ * read or create them. Stateless.
+ */
+public final class ReadGrantCrypto {
+    private static final String PURPOSE = "holdfast grant 2";
+    private static final int MAX_READERS = 4;
+
+    private ReadGrantCrypto() {}
+
+    /**
+     * Makes a grant.
+     *
+     * @param root of the piece
+     * @param readers keys in the certificates of the agents that may read it: a client has one at each site
+     * @param signer the piece's client, or an operator
+     */
+    public static Grant make(
+            PieceHeader piece, Reference root, List<PublicKey> readers, TlsMaterial signer) {
+        SecureRandom random = new SecureRandom();
+        GrantSlots.Builder all = GrantSlots.newBuilder();
+        for (PublicKey reader : readers) {
+            all.addSlot(
+                    ByteString.copyFrom(
+                            KeySlot.sealFor(
+                                    reader,
+                                    KeySlot.Content.ROOT_KEY,
+                                    piece.id().bytes(),
+                                    root.key(),
+                                    random)));
+        }
+        ByteString slots = all.build().toByteString();
+        SignedBytes signed = SignedBytes.sign(PURPOSE, slots, signer);
+        return Grant.newBuilder()
+                .setSlots(slots)
+                .setSignature(signed.signature())
+                .addAllChain(signed.chain())
+                .build();
+    }
+
+    /** What opens the piece of a grant, at the agent that it was made for. */
+    public static PieceKey key(Grant grant, TlsMaterial own) {
+        return piece -> {
+            try {
+                PeerIdentity signer =
+                        new SignedBytes(grant.getSignature(), grant.getChainList())
+                                .verify(PURPOSE, grant.getSlots(), own);
+                boolean may =
+                        signer.role().equals(PeerIdentity.OPERATOR)
+                                || signer.role().equals(PeerIdentity.AGENT)
+                                        && signer.id().equals(piece.record().client().toString());
+                if (!may) {
+                    throw wrong(piece, signer + " has signed it, without permission");
+                }
+                return Reference.of(piece.root(), open(piece, grant, own));
+            } catch (GeneralSecurityException
+                    | InvalidProtocolBufferException
+                    | FormatException e) {
+                throw wrong(piece, String.valueOf(e.getMessage()));
+            }
+        };
+    }
+
+    /** The same, where only an operator may grant: a compromised client could else give anybody settings of its making. */
+    public static PieceKey operatorsKey(Grant grant, TlsMaterial own) {
+        return piece -> {
+            try {
+                new SignedBytes(grant.getSignature(), grant.getChainList())
+                        .requireOperator(PURPOSE, grant.getSlots(), own);
+            } catch (GeneralSecurityException e) {
+                throw wrong(piece, String.valueOf(e.getMessage()));
+            }
+            return key(grant, own).open(piece);
+        };
+    }
+
+    private static byte[] open(PieceHeader piece, Grant grant, TlsMaterial own)
+            throws WrongKey, InvalidProtocolBufferException {
+        List<ByteString> slots = GrantSlots.parseFrom(grant.getSlots()).getSlotList();
+        for (ByteString slot : slots.subList(0, Math.min(slots.size(), MAX_READERS))) {
+            try {
+                return KeySlot.open(
+                        slot.toByteArray(),
+                        own.key(),
+                        KeySlot.Content.ROOT_KEY,
+                        piece.id().bytes());
+            } catch (WrongKey e) {
+                // It is for the client's agent at the other site.
+            }
+        }
+        throw wrong(piece, "it is not for " + own.identity());
+    }
+
+    private static WrongKey wrong(PieceHeader piece, String why) {
+        return new WrongKey(
+                "backup "
+                        + piece.record().piece()
+                        + " of client "
+                        + piece.record().clientName()
+                        + " with the grant that came: "
+                        + why);
+    }
+}

@@ -1,0 +1,133 @@
+package io.holdfast.agent.packages;
+
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.join.JoinToken;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A folder of packages, each under its SHA-256. Packages arrive in parts, and are renamed into place only when complete, verified
+ * and durable. Thread-safe.
+ */
+public final class PackageFileStore {
+    /** The bytes of one part: with base64 it fits a request of the REST API. */
+    public static final int PART_BYTES = 512 << 10;
+
+    static final String DIGEST = "[0-9a-f]{64}";
+    private static final String UNFINISHED = ".part";
+
+    private final Path folder;
+
+    /** @param folder is made with the first part */
+    public PackageFileStore(Path folder) {
+        this.folder = folder;
+    }
+
+    /** Where a package is, or will be. @throws FormatException when that is no digest */
+    public Path file(String sha256) {
+        if (!sha256.matches(DIGEST)) {
+            throw new FormatException("digest", LogSanitizer.of(sha256, 70), 0, "64 hex digits");
+        }
+        return folder.resolve(sha256);
+    }
+
+    /** Whether a package is here. */
+    public boolean has(String sha256) {
+        return Files.isRegularFile(file(sha256));
+    }
+
+    /**
+     * Takes a part, if it is the next one. A sender goes on from what this answers, so a part may be sent twice.
+     *
+     * @param total bytes of the whole package
+     * @return how many bytes are here; {@code total} when it is whole
+     * @throws StoreException.Corrupt when all has come and has another digest: the sender must begin anew
+     */
+    public synchronized long receive(String sha256, long total, long offset, byte[] part)
+            throws IOException {
+        if (total < 1
+                || total > PackageFile.MAX_BYTES
+                || offset < 0
+                || offset > total - part.length) {
+            throw new FormatException(
+                    "part of a package",
+                    part.length + " bytes at " + offset + " of " + total,
+                    0,
+                    "a part within a package of at most " + (PackageFile.MAX_BYTES >> 20) + " MiB");
+        }
+        if (has(sha256)) {
+            return total;
+        }
+        if (!Files.isDirectory(folder)) {
+            Files.createDirectories(folder);
+            DurableFile.syncParent(folder);
+        }
+        Path unfinished = folder.resolve(sha256 + UNFINISHED);
+        try (RandomAccessFile out = new RandomAccessFile(unfinished.toFile(), "rw")) {
+            if (out.length() == offset) {
+                out.seek(offset);
+                out.write(part);
+            }
+            if (out.length() < total) {
+                return out.length();
+            }
+            out.getFD().sync();
+        }
+        if (!JoinToken.digest(unfinished).equals(sha256)) {
+            Files.delete(unfinished);
+            throw new StoreException.Corrupt("The bytes received are not package " + sha256);
+        }
+        Files.move(unfinished, file(sha256), StandardCopyOption.ATOMIC_MOVE);
+        DurableFile.syncFolder(folder);
+        return total;
+    }
+
+    /** The part of a package that begins at an offset. */
+    public static byte[] part(Path file, long offset) throws IOException {
+        try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
+            long from = Math.clamp(offset, 0, in.length());
+            byte[] part = new byte[(int) Math.min(PART_BYTES, in.length() - from)];
+            in.seek(from);
+            in.readFully(part);
+            return part;
+        }
+    }
+
+    /** Reads a package through, and removes it when it is damaged. @return whether it is here and whole */
+    public boolean proves(String sha256) throws IOException {
+        if (has(sha256) && !JoinToken.digest(file(sha256)).equals(sha256)) {
+            Files.deleteIfExists(file(sha256));
+        }
+        return has(sha256);
+    }
+
+    /** Removes what is not wanted, and was neither wanted nor written since a time. */
+    public synchronized void retain(Set<String> wanted, Instant now, Duration grace)
+            throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            for (Path file : files.toList()) {
+                String sha256 = folder.relativize(file).toString().replace(UNFINISHED, "");
+                if (wanted.contains(sha256)) {
+                    Files.setLastModifiedTime(file, FileTime.from(now));
+                } else if (sha256.matches(DIGEST)
+                        && Files.getLastModifiedTime(file).toInstant().isBefore(now.minus(grace))) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.holdfast.agent.packages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.SignedStatement;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.SignedBytes;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.CertificateChainParser;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * An {@link AdminStatement} with an operator's signature. Untrusted until {@link #verify} has accepted it.
+ *
+ * @param wire as it travels, and is kept
+ */
+public record SignedAdminStatement(AdminStatement statement, SignedStatement wire) {
+
+    /** The most statements of one request. */
+    public static final int STATEMENTS_AT_ONCE = 32;
+
+    private static final String PURPOSE = "holdfast statement 1";
+    private static final String SIGNED = "signed";
+    private static final int MAX_BYTES = AdminStatement.MAX_BYTES + (9 << 10);
+
+    /** One of a later time would stand against all that is said until then. */
+    private static final Duration AHEAD = Duration.ofMinutes(10);
+
+    /** Signs a statement. @throws FormatException when nobody could read it */
+    public static SignedAdminStatement sign(AdminStatement statement, TlsMaterial operator) {
+        ByteString body = ByteString.copyFromUtf8(statement.json().print());
+        SignedBytes signed = SignedBytes.sign(PURPOSE, body, operator);
+        return of(
+                SignedStatement.newBuilder()
+                        .setBody(body)
+                        .setSignature(signed.signature())
+                        .addAllChain(signed.chain())
+                        .build());
+    }
+
+    /** Reads one. @throws FormatException when it is none */
+    public static SignedAdminStatement of(SignedStatement wire) {
+        if (wire.getSerializedSize() > MAX_BYTES) {
+            throw new FormatException("statement", "", 0, "at most " + MAX_BYTES + " bytes");
+        }
+        return new SignedAdminStatement(AdminStatement.parse(wire.getBody().toStringUtf8()), wire);
+    }
+
+    /** Reads {@link #print}. @throws FormatException when it is none */
+    public static SignedAdminStatement parse(String base64) {
+        SignedStatement wire;
+        try {
+            wire = SignedStatement.parseFrom(Base64.getDecoder().decode(base64));
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            throw new FormatException("statement", "", 0, "base64 of a SignedStatement");
+        }
+        return of(wire);
+    }
+
+    /** Reads a resource. @throws FormatException when its other fields do not say what is signed */
+    public static SignedAdminStatement of(Resource resource) {
+        SignedAdminStatement signed = parse(resource.optional().getOrDefault(SIGNED, ""));
+        if (!signed.toResource().equals(resource)) {
+            throw new FormatException(
+                    resource.type().word(), resource.name(), 0, "the fields of its statement");
+        }
+        return signed;
+    }
+
+    /** In one word. */
+    public String print() {
+        return Base64.getEncoder().encodeToString(wire.toByteArray());
+    }
+
+    /** As the cluster state keeps it. The audit log, and who approves, are shown its info. */
+    public Resource toResource() {
+        return new Resource(
+                UUID.nameUUIDFromBytes(statement.subject().getBytes(UTF_8)),
+                "",
+                "",
+                statement.name(),
+                statement.type(),
+                Map.of(
+                        "says", statement.summary(),
+                        "since", Instant.ofEpochMilli(statement.millis()).toString()),
+                Optional.empty(),
+                Map.of(SIGNED, print()));
+    }
+
+    /**
+     * The administrator who has signed it.
+     *
+     * @throws GeneralSecurityException when none of this cluster has, or that certificate has ended or is revoked
+     */
+    public PeerIdentity verify(TlsMaterial judge) throws GeneralSecurityException {
+        SignedBytes signed = new SignedBytes(wire.getSignature(), wire.getChainList());
+        PeerIdentity signer = signed.verify(PURPOSE, wire.getBody(), judge);
+        if (!signer.role().equals(PeerIdentity.OPERATOR)
+                || !CertifiedRights.of(CertificateChainParser.read(signed.chain()).getFirst())
+                        .may(Permission.ADMINISTER)) {
+            throw new CertificateException(
+                    signer.subject() + " has signed it, who is not an administrator");
+        }
+        Instant said = Instant.ofEpochMilli(statement.millis());
+        if (said.isAfter(judge.clock().instant().plus(AHEAD))) {
+            throw new CertificateException("it is dated " + said + "; compare the clocks");
+        }
+        return signer;
+    }
+
+    /** Equal for two who know the same statements; empty for none. */
+    public static String digest(Collection<SignedAdminStatement> all) {
+        return all.isEmpty()
+                ? ""
+                : JoinToken.digest(
+                        all.stream()
+                                .map(one ->
+                                        HexFormat.of()
+                                                .formatHex(one.wire.getSignature().toByteArray()))
+                                .sorted()
+                                .collect(Collectors.joining(" ")));
+    }
+}

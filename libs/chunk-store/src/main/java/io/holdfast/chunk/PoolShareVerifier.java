@@ -1,0 +1,176 @@
+package io.holdfast.chunk;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * One member's part of the proof that a pool holds a complete piece. Every member has all nodes of a manifest, and of its chunks
+ * those that it owns; so each walks the manifest alone, and looks for its own.
+ *
+ * <p>A node does not record its children's kinds, so a member that lacks another owner's child cannot tell whether its own chunks
+ * lie below it. Each member therefore also returns a digest of the nodes it walked. The piece is complete when no member lacks
+ * anything and all digests match. Reads each node once; caches nothing.
+ */
+public final class PoolShareVerifier {
+    /** The nodes have a digest for each first byte of their ids, so that a difference is found by asking for few of them. */
+    public static final int BUCKETS = 256;
+
+    /** Most nodes that an answer names. */
+    public static final int MAX_TOLD = 100_000;
+
+    private PoolShareVerifier() {}
+
+    /**
+     * What a member is asked.
+     *
+     * @param owns whether a frame is its to have
+     * @param salt of the digests; no client knows it, so none can make two sets of nodes look alike
+     * @param tell buckets whose nodes are to be named
+     */
+    public record Request(Predicate<ChunkId> owns, UUID salt, BitSet tell) {}
+
+    /**
+     * What it answers.
+     *
+     * @param missing of its own frames, and nodes that it cannot read; at most {@link PieceCompletenessVerifier#MAX_MISSING}
+     * @param digests one for each bucket
+     * @param nodes how many it has walked
+     * @param told those of them that were asked for
+     */
+    public record Answer(
+            List<ChunkId> missing, List<Long> digests, long nodes, List<ChunkId> told) {}
+
+    /**
+     * Walks below a root, and pins the nodes and the member's own chunks. For who may know all that the store holds.
+     *
+     * @throws StoreException.Corrupt when the root is no NODE, or a PIECE is below it; said by the owner of that frame
+     */
+    public static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, Request question)
+            throws IOException {
+        return walk(root, frames, new MissingFrameCollector(frames, _ -> true), question);
+    }
+
+    static Answer walk(
+            ChunkId root,
+            ClientVisibleFrames.Frames frames,
+            MissingFrameCollector missing,
+            Request question)
+            throws IOException {
+        Walk walk = new Walk(frames, missing, question);
+        int top = walk.meet(root, question.owns().test(root));
+        if (top >= 0 && frames.kind(top) != FrameKind.NODE) {
+            throw new StoreException.Corrupt(
+                    "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
+        }
+        return walk.all();
+    }
+
+    private static final class Walk {
+        private final ClientVisibleFrames.Frames frames;
+        private final MissingFrameCollector missing;
+        private final Request question;
+        private final MessageDigest sha256 = Frame.sha256();
+        private final byte[] salt;
+        private final List<ChunkId> told = new ArrayList<>();
+        private final long[] digests = new long[BUCKETS];
+        private final FrameSet seen = new FrameSet();
+        private final MarkQueue waiting = new MarkQueue();
+        private long nodes;
+
+        Walk(ClientVisibleFrames.Frames frames, MissingFrameCollector missing, Request question) {
+            this.frames = frames;
+            this.missing = missing;
+            this.question = question;
+            this.salt = question.salt().toString().getBytes(StandardCharsets.US_ASCII);
+        }
+
+        /** @return the frame's number, or -1 */
+        int meet(ChunkId id, boolean owned) throws StoreException.Corrupt {
+            int number = owned ? missing.require(id) : missing.requireIfNode(id);
+            if (number < 0) {
+                return -1;
+            }
+            FrameKind kind = frames.kind(number);
+            if (kind == FrameKind.PIECE) {
+                throw new StoreException.Corrupt("A manifest refers to PIECE " + id);
+            }
+            if (kind == FrameKind.NODE && seen.add(number)) {
+                waiting.add(number);
+            }
+            return number;
+        }
+
+        Answer all() throws IOException {
+            while (!waiting.isEmpty() && !missing.isFull()) {
+                ChunkId node = frames.id(waiting.next());
+                List<ChunkId> children;
+                try {
+                    children = frames.children(node);
+                } catch (StoreException.Corrupt | StoreException.Missing e) {
+                    missing.add(node);
+                    continue;
+                }
+                count(node);
+                for (ChunkId child : children) {
+                    var _ = meet(child, question.owns().test(child));
+                }
+            }
+            return new Answer(missing.list(), Arrays.stream(digests).boxed().toList(), nodes, told);
+        }
+
+        private void count(ChunkId node) {
+            int bucket = (int) (node.prefix() >>> Long.SIZE - Byte.SIZE);
+            sha256.update(salt);
+            digests[bucket] += ByteBuffer.wrap(sha256.digest(node.bytes())).getLong();
+            nodes++;
+            if (question.tell().get(bucket) && told.size() < MAX_TOLD) {
+                told.add(node);
+            }
+        }
+    }
+
+    /** What any member has named as missing. */
+    public static List<ChunkId> missing(Collection<Answer> answers) {
+        return answers.stream()
+                .flatMap(answer -> answer.missing().stream())
+                .distinct()
+                .limit(PieceCompletenessVerifier.MAX_MISSING)
+                .toList();
+    }
+
+    /** Buckets in which the members have walked different nodes, as many as fit into an answer; empty when there is none. */
+    public static BitSet differing(Collection<Answer> answers) {
+        long each = 1 + answers.stream().mapToLong(Answer::nodes).max().orElse(0) / BUCKETS;
+        BitSet buckets = new BitSet();
+        IntStream.range(0, BUCKETS)
+                .filter(bucket ->
+                        answers.stream()
+                                        .map(answer -> answer.digests().get(bucket))
+                                        .distinct()
+                                        .count()
+                                > 1)
+                .limit(Math.max(1, MAX_TOLD / 2 / each))
+                .forEach(buckets::set);
+        return buckets;
+    }
+
+    /** The nodes that some members have named, and not all. */
+    public static List<ChunkId> unshared(Collection<Answer> answers) {
+        Map<ChunkId, Integer> named = new LinkedHashMap<>();
+        answers.forEach(answer -> answer.told().forEach(id -> named.merge(id, 1, Integer::sum)));
+        named.values().removeIf(count -> count >= answers.size());
+        return named.keySet().stream().limit(PieceCompletenessVerifier.MAX_MISSING).toList();
+    }
+}

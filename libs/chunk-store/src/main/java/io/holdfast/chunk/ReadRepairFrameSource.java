@@ -1,0 +1,48 @@
+package io.holdfast.chunk;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A session's frames with read repair: a damaged or missing one is fetched from the other site and stored again.
+ */
+public final class ReadRepairFrameSource extends ClientVisibleFrames.ForwardingFrames {
+    private final FrameRepairer repairer;
+    private final FrameRepairer.Budget budget;
+
+    /** Lends what {@code lent} does; frames that were not here are kept as far as {@code budget} has room. */
+    public ReadRepairFrameSource(
+            ClientVisibleFrames.Frames lent, FrameRepairer repairer, FrameRepairer.Budget budget) {
+        super(lent);
+        this.repairer = repairer;
+        this.budget = budget;
+    }
+
+    @Override
+    public byte[] read(ChunkId id) throws IOException {
+        try {
+            return super.read(id);
+        } catch (StoreException.Corrupt | StoreException.Missing damage) {
+            return other(id, damage).orElseThrow(() -> damage);
+        }
+    }
+
+    @Override
+    public void ahead(List<ChunkId> ids) {
+        try {
+            var _ = repairer.mend(ids, budget);
+        } catch (IOException e) {
+            // Each is asked for again when it is read.
+        }
+    }
+
+    private Optional<byte[]> other(ChunkId id, StoreException damage) {
+        try {
+            return repairer.fetch(id, budget);
+        } catch (IOException e) {
+            damage.addSuppressed(e);
+            return Optional.empty();
+        }
+    }
+}

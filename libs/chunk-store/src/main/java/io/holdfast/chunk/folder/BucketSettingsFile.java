@@ -1,0 +1,117 @@
+package io.holdfast.chunk.folder;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.standard.FormatException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/**
+ * The file {@code BUCKET}, which attaches a store's folder to the bucket that holds its sealed packs. Whoever opens or reads
+ * the folder finds the bucket by it.
+ */
+public final class BucketSettingsFile {
+    static final String FILE = "BUCKET";
+
+    /** Packs of a store with a bucket: small enough to be sent soon, and to be rewritten for a fifth of them. */
+    static final int PACK_BYTES = 64 << 20;
+
+    static final String FETCH_ANEW =
+            "Move the store's folder away, and rebuild it from its bucket: holdfast storage fetch --help";
+
+    private static final int MAX_BYTES = 16 << 10;
+
+    private BucketSettingsFile() {}
+
+    /** The settings in a store's folder; empty for a store that keeps its packs on its disk. */
+    public static Optional<BucketSettings> settings(Path folder) throws IOException {
+        Path file = folder.resolve(FILE);
+        if (Files.notExists(file) || !Files.isDirectory(folder)) {
+            return Optional.empty();
+        }
+        try {
+            byte[] bytes = Files.size(file) > MAX_BYTES ? new byte[0] : Files.readAllBytes(file);
+            return Optional.of(BucketSettings.parse(new String(bytes, UTF_8)));
+        } catch (FormatException e) {
+            throw new StoreException.Corrupt(
+                    "Refused %s: %s. Write it again: holdfast storage attach --help"
+                            .formatted(file, e.getMessage()));
+        }
+    }
+
+    /** The home of the packs of a store's folder. */
+    static PackBackend home(Path folder) throws IOException {
+        return home(folder, DiskIo.REAL, Bucket.Opener.INSTALLED, InstantSource.system());
+    }
+
+    static PackBackend home(Path folder, DiskIo disk, Bucket.Opener opener, InstantSource clock)
+            throws IOException {
+        BucketRecovery.requireFinished(folder);
+        Optional<BucketSettings> settings = settings(folder);
+        if (settings.isPresent()) {
+            return new BucketPackBackend(folder, disk, settings.get(), opener, clock);
+        }
+        if (Files.exists(folder.resolve(BucketPrefixClaim.FILE))
+                && BucketPrefixClaim.of(folder).round() > 0) {
+            throw new StoreException.Corrupt(
+                    "Refused store %s: its packs are in a bucket, and its file %s is gone. Write it again: holdfast storage attach --help"
+                            .formatted(folder, FILE));
+        }
+        return new FolderPackBackend(folder, disk);
+    }
+
+    /**
+     * Lets a store, new or not, keep its sealed packs in a bucket from its next opening on; or changes how it gets to
+     * the bucket that it has. Tries the bucket first, and changes nothing where that fails.
+     *
+     * @return what the server can do
+     * @throws StoreException.ReadOnly when the prefix is another store's, or this store's packs are elsewhere
+     */
+    public static Bucket.Capabilities attach(
+            Path folder, BucketSettings settings, Bucket.Opener opener) throws IOException {
+        try (Bucket bucket = opener.open(settings)) {
+            Bucket.Capabilities abilities = bucket.probe();
+            Optional<byte[]> found = BucketPrefixClaim.find(bucket);
+            BucketPrefixClaim claim =
+                    Files.exists(folder.resolve(BucketPrefixClaim.FILE))
+                            ? BucketPrefixClaim.of(folder)
+                            : BucketPrefixClaim.fresh();
+            if (found.isEmpty() && claim.round() > 0) {
+                throw new StoreException.ReadOnly(
+                        "The store in %s has packs in another place than %s. Name that place. To move, begin a new store here, which the other site fills."
+                                .formatted(folder, settings.location()));
+            }
+            if (found.isPresent()
+                    ? !claim.covers(found.get())
+                    : BucketPrefixClaim.hasPack(bucket, _ -> true)) {
+                throw taken(settings);
+            }
+            new FolderPackBackend(folder, DiskIo.REAL).create();
+            if (Files.notExists(folder.resolve(BucketPrefixClaim.FILE))) {
+                claim.save(DiskIo.REAL, folder);
+            }
+            if (!claim.holds(bucket)) {
+                throw taken(settings);
+            }
+            write(folder, settings);
+            return abilities;
+        }
+    }
+
+    static void write(Path folder, BucketSettings settings) throws IOException {
+        DiskIo.REAL.replace(folder.resolve(FILE), settings.text().getBytes(UTF_8));
+    }
+
+    private static StoreException taken(BucketSettings settings) {
+        return new StoreException.ReadOnly(
+                settings.location()
+                        + " belongs to another store. Give each store a prefix of its own. To"
+                        + " continue with that store on this machine: holdfast storage fetch --help");
+    }
+}

@@ -1,0 +1,111 @@
+package io.holdfast.chunk.folder;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The queue of packs with a locked piece whose manifest is very large or must be read from the bucket. Their walks are interleaved
+ * with the uploader's other work, oldest first, so uploads never wait for them. The file {@value #FILE} lists one pack number per
+ * line; walks start over after a restart. Not thread-safe.
+ */
+final class DeferredObjectLockQueue {
+    static final String FILE = BucketSettingsFile.FILE + ".late";
+
+    private final Path file;
+    private final DiskIo disk;
+    private final PackBackend home;
+    private final ObjectLockPlanner locks;
+    private NavigableSet<Integer> packs = new TreeSet<>();
+
+    /** What is left of the first pack. */
+    private final Deque<ObjectLockPlanner.Walk> walks = new ArrayDeque<>();
+
+    /** @throws StoreException.Corrupt when the file is no such list */
+    DeferredObjectLockQueue(Path folder, DiskIo disk, PackBackend home, ObjectLockPlanner locks)
+            throws IOException {
+        this.file = folder.resolve(FILE);
+        this.disk = disk;
+        this.home = home;
+        this.locks = locks;
+        for (String line :
+                Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of()) {
+            if (!line.matches("[0-9]{1,9}")) {
+                throw new StoreException.Corrupt(
+                        "Refused "
+                                + file
+                                + ": it is damaged. Delete it, and make a new backup of each client under a lock");
+            }
+            packs.add(Integer.parseInt(line));
+        }
+    }
+
+    /** Finds what the pieces of a pack need, now or later. Durable. @return whether all is found */
+    boolean find(int pack, ObjectLockPlanner.LockListener needed) throws IOException {
+        if (locks.find(pack, needed)) {
+            return true;
+        }
+        add(pack);
+        return false;
+    }
+
+    /** Adds a pack that has a piece whose lock has not ended. Durable. */
+    void addIfLocked(int pack, Instant now) throws IOException {
+        if (Files.exists(Path.of(home.indexName(pack)))
+                && locks.walks(pack).stream().anyMatch(walk -> walk.isLockedAt(now))) {
+            add(pack);
+        }
+    }
+
+    private void add(int pack) throws IOException {
+        NavigableSet<Integer> more = new TreeSet<>(packs);
+        more.add(pack);
+        save(more);
+    }
+
+    boolean isEmpty() {
+        return packs.isEmpty();
+    }
+
+    /** Takes a few requests. */
+    void goOn(ObjectLockPlanner.LockListener needed) throws IOException {
+        if (packs.isEmpty()) {
+            return;
+        }
+        int pack = packs.first();
+        if (Files.notExists(Path.of(home.indexName(pack)))) {
+            walks.clear(); // its locks have ended, and it is swept
+        } else if (walks.isEmpty()) {
+            walks.addAll(locks.walks(pack));
+        }
+        if (!walks.isEmpty() && walks.getFirst().goOn(needed)) {
+            walks.removeFirst();
+        }
+        if (walks.isEmpty()) {
+            save(new TreeSet<>(packs.tailSet(pack, false)));
+        }
+    }
+
+    private void save(NavigableSet<Integer> next) throws IOException {
+        disk.replace(
+                file,
+                next.stream()
+                        .map(pack -> pack + "\n")
+                        .collect(Collectors.joining())
+                        .getBytes(ISO_8859_1));
+        if (!packs.isEmpty() && !next.isEmpty() && !next.first().equals(packs.first())) {
+            walks.clear(); // they were another pack's
+        }
+        packs = next;
+    }
+}

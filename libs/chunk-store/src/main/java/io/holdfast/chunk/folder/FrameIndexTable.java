@@ -1,0 +1,103 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.FrameKind;
+import java.nio.ByteBuffer;
+
+/**
+ * An index table for consecutive packs: one row per frame, in log order, numbered from 0. A table is in the heap
+ * ({@link HeapFrameIndexTable}) or in a file ({@link IndexRunFile}). Thread-safe.
+ */
+interface FrameIndexTable extends AutoCloseable {
+    /** How many rows it has. */
+    int size();
+
+    /** A row by its place. @throws Rotten */
+    Row row(int place);
+
+    /** The last place before {@code end} whose row has this key and is not damaged; -1 for none. @throws Rotten */
+    int find(IdWords key, int end);
+
+    /** Gives back what the collector of the heap would not. */
+    @Override
+    default void close() {}
+
+    /** An id as four numbers. */
+    record IdWords(long a, long b, long c, long d) {
+        static IdWords of(ChunkId id) {
+            ByteBuffer in = ByteBuffer.wrap(id.bytes());
+            return new IdWords(in.getLong(), in.getLong(), in.getLong(), in.getLong());
+        }
+
+        ChunkId id() {
+            ByteBuffer out = ByteBuffer.allocate(ChunkId.BYTES);
+            return ChunkId.of(out.putLong(a).putLong(b).putLong(c).putLong(d).array());
+        }
+
+        /** Whoever chooses ids and does not know the salt cannot make their hashes alike. */
+        long hash(long salt) {
+            return mix(mix(mix(mix(mix(salt, a), b), c), d), salt);
+        }
+
+        /** Takes a word into a hash; every bit of both reaches the high half of the result. */
+        static long mix(long hash, long word) {
+            long mixed = (hash ^ word) * 0x9fb21c651e98df25L;
+            return mixed ^ mixed >>> 35;
+        }
+    }
+
+    /**
+     * One frame.
+     *
+     * @param offset of the frame in its pack
+     * @param shape its length in the low 24 bits, its kind in the 4 bits above, and the sign when it is damaged
+     */
+    record Row(IdWords key, int pack, int offset, int shape) {
+        private static final int LENGTH_BITS = 24;
+        private static final FrameKind[] KINDS = new FrameKind[16];
+
+        static {
+            for (FrameKind kind : FrameKind.values()) {
+                KINDS[kind.code()] = kind;
+            }
+        }
+
+        static Row of(int pack, PackIndexFile.Entry entry) {
+            int shape = entry.frameBytes() | entry.kind().code() << LENGTH_BITS;
+            int sign = entry.damaged() ? Integer.MIN_VALUE : 0;
+            return new Row(IdWords.of(entry.id()), pack, entry.offset(), shape | sign);
+        }
+
+        /** Stands for a frame of which only the pack is known. */
+        static Row none(int pack) {
+            return new Row(new IdWords(0, 0, 0, 0), pack, 0, FrameKind.DATA.code() << LENGTH_BITS);
+        }
+
+        int frameBytes() {
+            return shape & (1 << LENGTH_BITS) - 1;
+        }
+
+        /** The offset of the first byte after the frame. */
+        long end() {
+            return (long) offset + frameBytes();
+        }
+
+        FrameKind kind() {
+            return KINDS[shape >>> LENGTH_BITS & 0xf];
+        }
+
+        /** Whether the frame was known to be damaged when the store was opened. */
+        boolean damaged() {
+            return shape < 0;
+        }
+    }
+
+    /** Bytes of a table's file are not those that were written; the message says which. */
+    final class CorruptTable extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        CorruptTable(String message) {
+            super(message);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.folder.IndexRunFile.Listing;
+import io.holdfast.common.ErrorText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manages the runs in a store's {@code index} folder. A run is used only if its packs belong to the store and still have the index
+ * and length it was built from. Leftovers of a crash, an older release or a user are therefore harmless, as is the order in which
+ * runs became durable.
+ */
+final class IndexRunManager {
+    static final String NAME = "index";
+    private static final Pattern RUN = Pattern.compile("\\d{10}-\\d{10}\\.run(\\.tmp)?");
+
+    private final Path folder;
+    private final UUID incarnation;
+    private final @Nullable DiskIo disk;
+    private final Consumer<String> news;
+
+    /** Gives a run its rows. */
+    interface Rows {
+        void into(Sink sink) throws IOException;
+    }
+
+    /** Takes rows. */
+    interface Sink {
+        void add(FrameIndexTable.Row row) throws IOException;
+    }
+
+    /**
+     * @param disk null to change nothing
+     * @param news is told what an operator may want to know
+     */
+    IndexRunManager(Path store, UUID incarnation, @Nullable DiskIo disk, Consumer<String> news) {
+        this.folder = store.resolve(NAME);
+        this.incarnation = incarnation;
+        this.disk = disk;
+        this.news = news;
+    }
+
+    /** Whether a file in the folder has the name of a run, or of one that is being written. */
+    static boolean isRun(Path file) {
+        return RUN.matcher(String.valueOf(file.getFileName())).matches();
+    }
+
+    UUID incarnation() {
+        return incarnation;
+    }
+
+    void tell(String what) {
+        news.accept(what);
+    }
+
+    /** Opens the runs that are true, by their first packs; of two that overlap the wider one. Removes all others. */
+    NavigableMap<Integer, IndexRunFile> open(StoreStartupScan packs) {
+        NavigableMap<Integer, IndexRunFile> runs = new TreeMap<>();
+        int covered = 0;
+        for (Path path : files()) {
+            IndexRunFile run = null;
+            try {
+                if (!path.toString().endsWith(DiskIo.TEMPORARY)) {
+                    run = IndexRunFile.open(path);
+                    List<Listing> listed = run.summary().packs();
+                    if (!run.summary().incarnation().equals(incarnation)) {
+                        throw new IOException("it is another store's");
+                    }
+                    if (!path.equals(path(listed)) || !packs.are(listed)) {
+                        throw new IOException("its packs have changed");
+                    }
+                    if (listed.getFirst().pack() > covered) {
+                        covered = listed.getLast().pack();
+                        runs.put(listed.getFirst().pack(), run);
+                        continue;
+                    }
+                }
+            } catch (IOException e) {
+                tell(path + " is made again from the indexes of its packs: " + ErrorText.of(e));
+            }
+            if (run != null) {
+                run.close();
+            }
+            remove(path);
+        }
+        return runs;
+    }
+
+    /** By rising first pack, then by falling last one. */
+    private List<Path> files() {
+        List<Path> files = new ArrayList<>();
+        if (Files.isDirectory(folder)) {
+            try (Stream<Path> all = Files.list(folder)) {
+                all.filter(IndexRunManager::isRun).forEach(files::add);
+            } catch (IOException e) {
+                tell("Could not look into " + folder + ": " + ErrorText.of(e));
+            }
+        }
+        Comparator<Path> byFirst =
+                Comparator.comparing(file -> String.valueOf(file.getFileName()).substring(0, 10));
+        files.sort(byFirst.thenComparing(Comparator.reverseOrder()));
+        return files;
+    }
+
+    private Path path(List<Listing> packs) {
+        int first = packs.getFirst().pack();
+        int last = packs.getLast().pack();
+        return folder.resolve(String.format(Locale.ROOT, "%010d-%010d.run", first, last));
+    }
+
+    /** Writes a run, in the place of one of the same packs if there is one. A failure leaves nothing. */
+    IndexRunFile write(List<Listing> packs, long salt, Rows rows) throws IOException {
+        if (disk == null) {
+            throw new IOException("the store is only read");
+        }
+        Path path = path(packs);
+        Path temporary = folder.resolve(path.getFileName() + DiskIo.TEMPORARY);
+        if (!Files.isDirectory(folder)) {
+            Files.createDirectory(folder);
+        }
+        try {
+            try (IndexRunFile.Writer writer =
+                    new IndexRunFile.Writer(disk.append(temporary, 0), incarnation, salt, packs)) {
+                rows.into(writer::add);
+                writer.finish();
+            }
+            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+            return IndexRunFile.open(path);
+        } finally {
+            remove(temporary);
+        }
+    }
+
+    /** Removes a file. One that stays does no harm, and is looked at again by the next opening. */
+    void remove(Path file) {
+        try {
+            if (disk != null) {
+                Files.deleteIfExists(file);
+            }
+        } catch (IOException e) {
+            tell("Could not remove " + file + ": " + ErrorText.of(e));
+        }
+    }
+
+    boolean isWritten() {
+        return disk != null;
+    }
+}

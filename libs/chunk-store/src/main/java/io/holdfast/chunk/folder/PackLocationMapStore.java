@@ -1,0 +1,137 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.ErrorText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
+
+/**
+ * Persists a store's {@link PackLocationMap}s and caches the most recently used. A map that another process has changed is read
+ * again, so a store may be read while it runs. Thread-safe.
+ */
+final class PackLocationMapStore {
+    static final String SUFFIX = ".map";
+    private static final int MAX_REMEMBERED = 128;
+
+    /** Of their files; they take twice that in memory. A client can make a map 800 kB long. */
+    private static final long MAX_REMEMBERED_BYTES = 8 << 20;
+
+    private static final byte[] NO_INDEX = {};
+
+    /** Changes a map, or what must change together with it. */
+    interface Change {
+        void apply(PackLocationMap map) throws IOException;
+    }
+
+    /** Works while no map changes. */
+    interface Work<T> {
+        T run() throws IOException;
+    }
+
+    private record Remembered(PackLocationMap map, long fileMillis, long fileBytes) {}
+
+    private final Path packs;
+    private final DiskIo disk;
+    private final BiConsumer<PackLocationMap, PackLocationMap> changed;
+    private final Map<Integer, Remembered> remembered = new LinkedHashMap<>(16, 0.75f, true);
+    private final ReentrantLock changing = new ReentrantLock();
+    private boolean closed;
+
+    /** @param changed is told each map as it was and as it is, in the order of the changes */
+    PackLocationMapStore(
+            Path packs, DiskIo disk, BiConsumer<PackLocationMap, PackLocationMap> changed) {
+        this.packs = packs;
+        this.disk = disk;
+        this.changed = changed;
+    }
+
+    Path file(int pack) {
+        return packs.resolve(String.format(Locale.ROOT, "%010d%s", pack, SUFFIX));
+    }
+
+    /** The map of a pack, not to be changed; an empty one where it has none. */
+    synchronized PackLocationMap of(int pack) throws IOException {
+        long fileMillis = file(pack).toFile().lastModified();
+        Remembered known = remembered.get(pack);
+        if (known == null || known.fileMillis() != fileMillis) {
+            known = new Remembered(read(pack), fileMillis, file(pack).toFile().length());
+            remembered.put(pack, known);
+            while (remembered.size() > MAX_REMEMBERED
+                    || remembered.values().stream().mapToLong(Remembered::fileBytes).sum()
+                            > MAX_REMEMBERED_BYTES) {
+                remembered.remove(remembered.keySet().iterator().next());
+            }
+        }
+        return known.map();
+    }
+
+    private PackLocationMap read(int pack) throws IOException {
+        Path file = file(pack);
+        if (Files.notExists(file)) {
+            return new PackLocationMap(pack);
+        }
+        byte[] bytes =
+                Files.size(file) > PackLocationMap.MAX_BYTES ? NO_INDEX : Files.readAllBytes(file);
+        try {
+            return PackLocationMap.parse(bytes, pack).map;
+        } catch (IOException e) {
+            throw new StoreException.Corrupt(
+                    "Refused "
+                            + file
+                            + ": "
+                            + ErrorText.of(e)
+                            + ". "
+                            + BucketSettingsFile.FETCH_ANEW);
+        }
+    }
+
+    /** Changes the map of a pack; durable on return. */
+    void update(int pack, Change change) throws IOException {
+        var _ =
+                still(() -> {
+                    PackLocationMap before = of(pack);
+                    PackLocationMap after = read(pack);
+                    change.apply(after);
+                    try {
+                        disk.replace(file(pack), after.bytes(NO_INDEX));
+                    } finally {
+                        forget(pack);
+                    }
+                    changed.accept(before, after);
+                    return after;
+                });
+    }
+
+    private synchronized void forget(int pack) {
+        remembered.remove(pack);
+    }
+
+    /** Does some work on the store's files while no other thread changes a map. Refused after {@link #close}. */
+    <T> T still(Work<T> work) throws IOException {
+        changing.lock();
+        try {
+            if (closed) {
+                throw new IOException("The store in " + packs.getParent() + " is closed");
+            }
+            return work.run();
+        } finally {
+            changing.unlock();
+        }
+    }
+
+    /** After this nothing is written any more, by whichever thread. */
+    void close() {
+        changing.lock();
+        try {
+            closed = true;
+        } finally {
+            changing.unlock();
+        }
+    }
+}

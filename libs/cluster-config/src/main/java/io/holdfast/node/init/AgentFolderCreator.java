@@ -1,0 +1,162 @@
+package io.holdfast.node.init;
+
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.agent.config.ClientKeysFile;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.pki.Pem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the folders of a client's agents, one per site, in three steps: agent keys, which never leave the folders; data keys; and
+ * certificates, once the cluster state has the client's public keys. The caller writes the resources.
+ */
+public final class AgentFolderCreator {
+    private final Path cluster;
+    private final X509Certificate root;
+    private final SecureRandom random;
+
+    /**
+     * Below a cluster's folder.
+     *
+     * @param root the cluster's root certificate
+     */
+    public AgentFolderCreator(Path cluster, X509Certificate root, SecureRandom random) {
+        this.cluster = cluster;
+        this.root = root;
+        this.random = random;
+    }
+
+    /** Certifies the key that the cluster state has for a client's agent at a site. */
+    @FunctionalInterface
+    public interface Certifier {
+        /** The agent's certificate, then its issuers'. */
+        List<X509Certificate> certify(UUID client, Site site);
+    }
+
+    private record Agent(Site site, Path folder, KeyPair pair) {
+        Path identity() {
+            return folder.resolve("identity");
+        }
+    }
+
+    /**
+     * First step: makes the folders, each with a new key and {@code agent.json}.
+     *
+     * @param id of the client's resource
+     * @throws IOException when a folder cannot be written; nothing is left
+     */
+    public Agents begin(UUID id, ClientResource client) throws IOException {
+        Agents agents = new Agents(id);
+        try {
+            agents.add(client.name(), Site.LOCAL, client.address());
+            if (client.drAddress().isPresent()) {
+                agents.add(client.name(), Site.DR, client.drAddress().get());
+            }
+            return agents;
+        } catch (IOException | RuntimeException e) {
+            agents.undo();
+            throw e;
+        }
+    }
+
+    /** The agents of one client while they are enrolled. For one thread. */
+    public final class Agents {
+        private final UUID client;
+        private final List<Agent> all = new ArrayList<>();
+        private @Nullable ClientKeys keys;
+
+        private Agents(UUID client) {
+            this.client = client;
+        }
+
+        private void add(String name, Site site, Endpoint address) throws IOException {
+            Path folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word());
+            for (int again = 2; Files.exists(folder); again++) {
+                folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word() + "-" + again);
+            }
+            Agent agent = new Agent(site, folder, CertificateAuthority.generateKeyPair(random));
+            all.add(agent);
+            ClusterFolderLayout.folder(agent.identity());
+            Pem.writeKey(agent.identity().resolve("key.pem"), agent.pair().getPrivate());
+            ClusterFolderLayout.write(
+                    folder.resolve("agent.json"),
+                    AgentConfig.first(CertificateAuthority.clusterOf(root), address));
+        }
+
+        /** The folders. */
+        public List<Path> folders() {
+            return all.stream().map(Agent::folder).toList();
+        }
+
+        /** Second step: gives all of its agents the keys that the client's backups are sealed with. */
+        public void seal(ClientKeys made) throws IOException {
+            keys = made;
+            for (Agent agent : all) {
+                ClientKeysFile.save(made, agent.identity());
+            }
+        }
+
+        /**
+         * The client's resource with the public keys of these agents.
+         *
+         * @param since when they are enrolled: after what was revoked before
+         */
+        public Resource recorded(Resource resource, Instant since) {
+            Resource next =
+                    keys == null ? resource : EscrowedClientSecrets.recorded(resource, keys);
+            for (Agent agent : all) {
+                next =
+                        next.withOptional(
+                                AgentPublicKey.field(agent.site()),
+                                new AgentPublicKey(
+                                                since.truncatedTo(ChronoUnit.SECONDS),
+                                                agent.pair().getPublic())
+                                        .print());
+            }
+            return next;
+        }
+
+        /** What {@link #certify} is going to ask for. */
+        public List<CertificateApi.AgentToCertify> toCertify() {
+            return all.stream()
+                    .map(agent -> new CertificateApi.AgentToCertify(client, agent.site().word()))
+                    .toList();
+        }
+
+        /** Third step, once the cluster state has the keys: writes the certificates. */
+        public void certify(Certifier certifier) throws IOException {
+            for (Agent agent : all) {
+                new MemberCredentials(
+                                root,
+                                certifier.certify(client, agent.site()),
+                                agent.pair().getPrivate())
+                        .save(agent.identity());
+            }
+        }
+
+        /** Removes the folders again: the client was refused. */
+        public void undo() throws IOException {
+            for (Agent agent : all) {
+                ClusterFolderLayout.delete(agent.folder());
+            }
+        }
+    }
+}

@@ -1,0 +1,201 @@
+package io.holdfast.node.init;
+
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * An alert's mail password or webhook URL. The {@code holdfast} command encrypts it for each node's key into optional fields of the
+ * resource. It is bound to one destination, so changing the mail server requires entering it again. Stateless.
+ */
+public final class AlertSecretCipher {
+    private static final String FIELD = "sealed.";
+
+    private AlertSecretCipher() {}
+
+    /**
+     * Where a webhook is.
+     *
+     * @param authorization the value of that header, if it wants one
+     */
+    public record Hook(URI url, Optional<String> authorization) {
+        private static final Pattern WITH_LOGIN = Pattern.compile("(https?://)([^/?#]*)@(.*)");
+
+        /**
+         * Reads a secret: the URL, with {@code user:password@} in it or the header in a second line if it needs a login.
+         *
+         * @throws FormatException that does not show the secret
+         */
+        public static Hook parse(String secret) {
+            List<String> lines =
+                    secret.lines()
+                            .map(line ->
+                                    line.strip()
+                                            .replaceFirst("^([\"'])(.*)\\1$", "$2")
+                                            .replaceFirst("(?i)^authorization: *", ""))
+                            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                            .toList();
+            Matcher login = WITH_LOGIN.matcher(lines.size() == 1 ? lines.getFirst() : "");
+            if (login.matches()) {
+                lines =
+                        List.of(
+                                login.group(1) + login.group(3),
+                                basicAuthorization(login.group(2)));
+            }
+            try {
+                URI url = new URI(lines.isEmpty() ? "" : lines.getFirst());
+                if (String.valueOf(url.getScheme()).matches("https?")
+                        && url.getHost() != null
+                        && url.getRawUserInfo() == null
+                        && url.getPort() <= 0xffff
+                        && lines.size() <= 2
+                        && lines.getLast().matches("[ -~]+")) {
+                    return new Hook(url, lines.stream().skip(1).findFirst());
+                }
+            } catch (URISyntaxException e) {
+                // Its message has the secret in it.
+            }
+            throw new FormatException(
+                    "secret of a webhook",
+                    "...",
+                    0,
+                    "a line https://HOST/PATH, and perhaps a second one for the header Authorization; or https://USER:PASSWORD@HOST/PATH, with / ? # in the password as %2F %3F %23");
+        }
+
+        private static String basicAuthorization(String userInfo) {
+            String escaped = userInfo.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B");
+            String login =
+                    URLDecoder.decode(escaped, StandardCharsets.UTF_8)
+                            + (userInfo.contains(":") ? "" : ":");
+            return "Basic "
+                    + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+        }
+
+        /** The form that every release reads. */
+        private String storedForm() {
+            return url + authorization.map(value -> "\n" + value).orElse("");
+        }
+
+        /** Host and port, which are no secret. */
+        @Override
+        public String toString() {
+            return url.getRawAuthority();
+        }
+    }
+
+    /**
+     * The alert with a secret for these nodes, and for no others.
+     *
+     * @param nodes the keys of their certificates, by id
+     * @throws FormatException when it is no secret for such an alert
+     */
+    public static Resource seal(
+            Resource alert, String secret, Map<String, PublicKey> nodes, SecureRandom random) {
+        boolean isHook = AlertResource.of(alert).mail().isEmpty();
+        byte[] bytes =
+                (isHook ? Hook.parse(secret).storedForm() : secret)
+                        .getBytes(StandardCharsets.UTF_8);
+        if (bytes.length == 0 || bytes.length > KeySlot.MAX_SECRET_BYTES) {
+            throw new FormatException(
+                    "secret", "...", 0, "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
+        }
+
+        Map<String, String> free = new TreeMap<>(alert.optional());
+        free.keySet().removeIf(key -> key.startsWith(FIELD));
+        nodes.forEach((node, key) ->
+                free.put(
+                        field(alert) + node,
+                        Base64.getEncoder()
+                                .encodeToString(
+                                        KeySlot.sealFor(
+                                                key,
+                                                KeySlot.Content.ALERT_SECRET,
+                                                subject(alert),
+                                                bytes,
+                                                random))));
+        return new Resource(
+                alert.id(),
+                alert.domain(),
+                alert.category(),
+                alert.name(),
+                alert.type(),
+                alert.info(),
+                alert.catalog(),
+                free);
+    }
+
+    /** Whether it needs a secret, and no node has one for where it sends now. */
+    public static boolean isMissing(Resource alert) {
+        return AlertResource.of(alert).needsSecret()
+                && alert.optional().keySet().stream()
+                        .noneMatch(key -> key.startsWith(field(alert)));
+    }
+
+    /** The secret; empty when none was sealed for this node, this key and this destination. */
+    public static Optional<String> open(Resource alert, String node, PrivateKey key) {
+        try {
+            byte[] slot =
+                    Base64.getDecoder()
+                            .decode(alert.optional().getOrDefault(field(alert) + node, ""));
+            return Optional.of(
+                    new String(
+                            KeySlot.open(slot, key, KeySlot.Content.ALERT_SECRET, subject(alert)),
+                            StandardCharsets.UTF_8));
+        } catch (WrongKey | IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The command that gives an alert its secret. */
+    public static String advice(String alert) {
+        return "holdfast alert set " + alert + " --secret-file FILE";
+    }
+
+    private static String field(Resource alert) {
+        return FIELD + HexFormat.of().formatHex(subject(alert), 0, 4) + ".";
+    }
+
+    private static byte[] subject(Resource alert) {
+        String destination =
+                AlertResource.of(alert)
+                        .mail()
+                        .map(m ->
+                                "mail "
+                                        + m.smtp()
+                                        + " "
+                                        + m.user().orElse("")
+                                        + m.oauth()
+                                                .map(o ->
+                                                        "\noauth "
+                                                                + o.tokenUrl()
+                                                                + " "
+                                                                + o.clientId())
+                                                .orElse(""))
+                        .orElse("webhook");
+        try {
+            return MessageDigest.getInstance("SHA-256")
+                    .digest((alert.id() + " " + destination).getBytes(StandardCharsets.UTF_8));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this JDK has no SHA-256", e);
+        }
+    }
+}

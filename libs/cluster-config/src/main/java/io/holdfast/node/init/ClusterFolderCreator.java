@@ -1,0 +1,292 @@
+package io.holdfast.node.init;
+
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.DurableFile;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.Chunking;
+import io.holdfast.standard.CronSchedule;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.OperatorResource;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.ReplicationResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationLookup;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * Creates a cluster's folder from a {@link ClusterPlan}: everything that its nodes and its operator
+ * need before the first start. Each {@code nodes/<id>} may be moved to its machine as it is.
+ *
+ * <pre>
+ * DIR/root                              root authority, sealed under the passphrase; take it away
+ * DIR/ca                                issuer of nodes, storages, operators; sealed under the passphrase
+ * DIR/mbr.json                          Master Backup Record, signed with the cluster's key
+ * DIR/resources.json                    what the first leader loads
+ * DIR/nodes/ID/node.yml, mbr.json, resources.json (local nodes), data/role.json,
+ *              identity/, storage-identity/, rehearsal-identity/, issuer/ (certifies agents alone),
+ *              ca/ (a copy of the sealed one, so that it outlives a site)
+ * DIR/operator/context.json, identity/  for the command
+ * DIR/agents/NAME-local, NAME-dr        later, by client add
+ * </pre>
+ */
+public final class ClusterFolderCreator {
+    /** Name of the seed's dedup domain key. */
+    public static final String DOMAIN_KEY = "main-key";
+
+    /** Name of the seed's group. */
+    public static final String GROUP = "standard";
+
+    /** For how long certificates of all but agents are valid. */
+    public static final Duration MEMBER_VALIDITY = Duration.ofDays(2 * 365);
+
+    /** For how long the link of the first user works. */
+    public static final Duration FIRST_LINK = Duration.ofHours(24);
+
+    private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(10 * 365);
+    private static final Duration RETENTION = Duration.ofDays(35);
+    private static final String LOCATION = "/mtree/backup";
+
+    private final InstantSource clock;
+    private final SecureRandom random;
+    private Optional<AccountToken> firstUser = Optional.empty();
+
+    /** With the clock for validity and ids, and the source of every key. */
+    public ClusterFolderCreator(InstantSource clock, SecureRandom random) {
+        this.clock = clock;
+        this.random = random;
+    }
+
+    /** Seeds the cluster with a console administrator, and returns the token for that user's link. */
+    public AccountToken inviteFirstUser() {
+        firstUser = Optional.of(new AccountToken(id(), SealingKey.random(random)));
+        return firstUser.get();
+    }
+
+    /** The name of the first user, which must not be the first operator's. */
+    public static String firstUser(String operator) {
+        return operator.equals("admin") ? "administrator" : "admin";
+    }
+
+    /**
+     * Writes the folder. What is in it afterwards is complete; after an exception it is gone again.
+     *
+     * @param folder must not exist or be empty
+     * @param operator name in the operator's certificate
+     * @param passphrase opens the domain key; not kept, not wiped
+     * @return the MBR that was written
+     * @throws IOException when the folder is not empty, or a file cannot be written
+     */
+    public Mbr create(Path folder, ClusterPlan plan, String operator, char[] passphrase)
+            throws IOException {
+        if (ClusterFolderLayout.isOccupied(folder)) {
+            throw new IOException(
+                    "Folder "
+                            + folder
+                            + " is not empty, and a cluster is never written over another one."
+                            + " Choose a new folder, or remove this one yourself.");
+        }
+        try {
+            return write(folder, plan, operator, passphrase);
+        } catch (IOException | RuntimeException e) {
+            ClusterFolderLayout.delete(folder);
+            throw e;
+        }
+    }
+
+    private Mbr write(Path folder, ClusterPlan plan, String operator, char[] passphrase)
+            throws IOException {
+        UUID cluster = UUID.randomUUID();
+        UUID lineage = UUID.randomUUID();
+        Mbr mbr =
+                new Mbr(
+                        cluster,
+                        plan.name(),
+                        plan.profile(),
+                        plan.sites().stream().collect(Collectors.toMap(site -> site, plan::nodes)),
+                        "raft:" + lineage,
+                        ClusterPlan.catalogName(Site.LOCAL),
+                        Mbr.METHODS_ON_NODES,
+                        new Epoch(1, Site.LOCAL),
+                        lineage,
+                        Chunking.DEFAULT);
+        List<Resource> resources = resources(plan, operator, passphrase);
+
+        KeyPair clusterKey = CertificateAuthority.generateKeyPair(random);
+        String mbrText = MbrFormat.print(mbr, clusterKey.getPrivate());
+
+        ClusterFolderLayout.folder(folder);
+        CertificateAuthority root =
+                CertificateAuthority.createRoot(cluster, AUTHORITY_VALIDITY, clock, random);
+        root.seal(ClusterFolderLayout.rootAuthority(folder), passphrase);
+        CertificateAuthority members = root.createIssuing("members", AUTHORITY_VALIDITY);
+        members.seal(ClusterFolderLayout.members(folder), passphrase);
+        NodeCredentialIssuer enrolment =
+                new NodeCredentialIssuer(members, RevocationLookup.NONE, clock);
+        MbrRecoveryKeys keys =
+                MbrRecoveryKeys.of(EscrowedFiles.issuer(folder), cluster, clusterKey, random);
+        DurableFile.writePrivate(
+                folder.resolve("mbr.json"),
+                (mbrText + MbrFormat.keysLine(keys.toJson())).getBytes(StandardCharsets.UTF_8));
+        Path own = folder.resolve("operator/identity");
+        members.enrol(PeerIdentity.OPERATOR, operator, MEMBER_VALIDITY, List.of()).save(own);
+        share(resources, passphrase).save(own);
+        if (firstUser.isPresent()) {
+            resources.add(invited(firstUser.get(), members, operator, own));
+        }
+        String seed = ResourceSeedFile.print(resources);
+        ClusterFolderLayout.write(folder.resolve("resources.json"), seed);
+        List<OperatorContext.Node> contextNodes = new ArrayList<>();
+        for (Site site : plan.sites()) {
+            for (NodeAddress node : plan.nodes(site)) {
+                new NodeFolderInitializer(
+                                mbr,
+                                clusterKey,
+                                node.id(),
+                                plan.storagePort(site),
+                                plan.device(site))
+                        .write(
+                                ClusterFolderLayout.node(folder, node.id()),
+                                enrolment,
+                                site == Site.LOCAL ? Optional.of(seed) : Optional.empty());
+                EscrowedFiles.issuer(folder)
+                        .at(site)
+                        .save(ClusterFolderLayout.node(folder, node.id()));
+                if (site != Site.WITNESS) {
+                    contextNodes.add(
+                            new OperatorContext.Node(
+                                    node.id(), site, Endpoint.of(node.host(), node.restPort())));
+                }
+            }
+        }
+
+        ClusterFolderLayout.write(
+                ClusterFolderLayout.context(folder),
+                OperatorContext.print(
+                        cluster, plan.name(), operator, "identity", "..", contextNodes));
+        return mbr;
+    }
+
+    private Resource invited(
+            AccountToken link, CertificateAuthority members, String operator, Path identity)
+            throws IOException {
+        String name = firstUser(operator);
+        MemberCredentials user =
+                members.enrol(PeerIdentity.OPERATOR, name, MEMBER_VALIDITY, List.of());
+        return UserAccount.begin(link.account(), name, user.chain(), operator)
+                .underLink(
+                        link,
+                        clock.instant().plus(FIRST_LINK),
+                        AccountSecrets.of(user.key(), identity),
+                        random)
+                .toResource();
+    }
+
+    private static DomainEnrolmentKey share(List<Resource> resources, char[] passphrase)
+            throws IOException {
+        DomainKeyResource key =
+                resources.stream()
+                        .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
+                        .map(DomainKeyResource::of)
+                        .findFirst()
+                        .orElseThrow();
+        try {
+            return DomainEnrolmentKey.of(key.domain(), UnlockedDomainKeys.open(key, passphrase));
+        } catch (WrongPassphrase e) {
+            throw new IllegalStateException(
+                    "The passphrase does not decrypt the keys just written", e);
+        }
+    }
+
+    private UUID id() {
+        return Uuid7.of(clock.millis(), random);
+    }
+
+    private List<Resource> resources(ClusterPlan plan, String operator, char[] passphrase) {
+        List<Resource> resources = new ArrayList<>();
+        resources.add(
+                new DeviceResource(
+                                "backup-media",
+                                plan.localDevice(),
+                                plan.storage(Site.LOCAL),
+                                LOCATION)
+                        .toResource(id()));
+        boolean hasDr = !plan.dr().isEmpty();
+        for (Site site : hasDr ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {
+            resources.add(
+                    new CatalogResource(
+                                    ClusterPlan.catalogName(site),
+                                    plan.catalog(site),
+                                    site == Site.DR)
+                            .toResource(id()));
+        }
+        if (hasDr) {
+            resources.add(
+                    new ReplicationResource(plan.storage(Site.LOCAL), plan.storage(Site.DR))
+                            .toResource(id()));
+            resources.add(
+                    new ReplicationResource(
+                                    Endpoint.ofHost(plan.localDevice()),
+                                    Endpoint.ofHost(plan.drDevice()))
+                            .toResource(id()));
+            resources.add(
+                    new ReplicationResource(plan.catalog(Site.LOCAL), plan.catalog(Site.DR))
+                            .toResource(id()));
+        }
+        resources.add(
+                new ScheduleResource(
+                                "nightly",
+                                CronSchedule.parse(plan.cron()),
+                                ZoneOffset.UTC,
+                                "incremental")
+                        .toResource(id()));
+        resources.add(
+                new PolicyResource(
+                                "keep-35-days",
+                                Retention.of(RETENTION),
+                                PolicyResource.GreenAt.DR_DATA)
+                        .toResource(id()));
+        resources.add(
+                new GroupResource(GROUP, "nightly", "keep-35-days", "backup-media")
+                        .toResource(id()));
+        resources.add(
+                new OperatorResource(
+                                operator,
+                                clock.instant()
+                                        .plus(MEMBER_VALIDITY)
+                                        .truncatedTo(ChronoUnit.SECONDS)
+                                        .toString(),
+                                operator)
+                        .toResource(id()));
+        UUID domain = UUID.randomUUID();
+        resources.add(
+                UnlockedDomainKeys.create(DOMAIN_KEY, domain, passphrase, random).toResource(id()));
+        return resources;
+    }
+}

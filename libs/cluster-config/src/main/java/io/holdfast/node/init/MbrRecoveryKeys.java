@@ -1,0 +1,73 @@
+package io.holdfast.node.init;
+
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.Pem;
+import java.security.KeyPair;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The keys in an MBR file that let a bare machine recover with the passphrase alone: the member CA, encrypted as in every
+ * {@code ca} folder, and the cluster key, encrypted for that CA. A node can produce them without the passphrase.
+ *
+ * @param clusterKey the private half, as a {@link KeySlot} in base64
+ */
+public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, String clusterKey) {
+    /** What to do about an MBR without them. */
+    public static final String HOW_TO_GET =
+            "A node writes them into its mbr.json when it starts with the folder ca, of any operator, beside its node.yml.";
+
+    /** Of a sealed issuer and the cluster's key. */
+    public static MbrRecoveryKeys of(
+            EscrowedFiles issuer, UUID cluster, KeyPair clusterKey, SecureRandom random) {
+        PublicKey holder =
+                Pem.certificates(issuer.files().getOrDefault("ca/cert.pem", ""))
+                        .getFirst()
+                        .getPublicKey();
+        return new MbrRecoveryKeys(
+                issuer,
+                clusterKey.getPublic(),
+                Base64.getEncoder()
+                        .encodeToString(
+                                KeySlot.sealFor(
+                                        holder,
+                                        KeySlot.Content.CLUSTER_KEY,
+                                        KeySlot.subject(cluster),
+                                        clusterKey.getPrivate().getEncoded(),
+                                        random)));
+    }
+
+    /**
+     * Those in the text of an MBR file; empty when it has none.
+     *
+     * @throws FormatException when they are damaged
+     */
+    public static Optional<MbrRecoveryKeys> in(String mbrText) {
+        return MbrFormat.keys(mbrText).map(MbrRecoveryKeys::of);
+    }
+
+    /** Reads {@link #toJson}. @throws FormatException when it is something else */
+    public static MbrRecoveryKeys of(Json json) {
+        JsonView view = json.view();
+        return new MbrRecoveryKeys(
+                new EscrowedFiles(view.get("issuer").strings()),
+                EcKeys.publicKey(view.string("clusterPublicKey")),
+                view.string("clusterKey"));
+    }
+
+    /** As the file has them. */
+    public Json toJson() {
+        return Json.object()
+                .put("issuer", Json.strings(issuer.files()))
+                .put("clusterPublicKey", EcKeys.print(clusterPublicKey))
+                .put("clusterKey", clusterKey)
+                .build();
+    }
+}

@@ -1,0 +1,131 @@
+package io.holdfast.node.init;
+
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.util.Optional;
+
+/**
+ * The inputs for creating a node's folder before its first start.
+ *
+ * @param mbr lists the node
+ * @param clusterKey signs every copy of the MBR
+ * @param id the node's
+ * @param storagePort where its storage listens, if it has one
+ * @param device the backup media which that storage owns: an IP address or a host name
+ */
+public record NodeFolderInitializer(
+        Mbr mbr, KeyPair clusterKey, String id, int storagePort, String device) {
+    /**
+     * Writes keys, certificates, MBR, {@code node.yml} and the first role.
+     *
+     * @param seed the resources that a new cluster begins with, for its local nodes; empty for every other node
+     * @return its {@code node.yml}
+     */
+    public Path write(Path home, NodeCredentialIssuer enrolment, Optional<String> seed)
+            throws IOException {
+        NodeAddress node = mbr.node(id).orElseThrow();
+        Site site = mbr.siteOf(id).orElseThrow();
+        Path identity = home.resolve("identity");
+        enrolment.member(PeerIdentity.NODE, id, node.host(), identity);
+        Pem.writeKey(identity.resolve("cluster-key.pem"), clusterKey.getPrivate());
+        ClusterFolderLayout.write(
+                identity.resolve("cluster-pub.pem"),
+                ClusterFolderLayout.publicKeyPem(clusterKey.getPublic()));
+        if (node.roles().contains(NodeConfig.STORAGE)) {
+            enrolment.member(
+                    PeerIdentity.STORAGE, id, node.host(), home.resolve("storage-identity"));
+        }
+        if (node.roles().contains(NodeConfig.STORAGE) && !node.isStorageNode()) {
+            enrolment.member(
+                    PeerIdentity.REHEARSAL, id, node.host(), home.resolve("rehearsal-identity"));
+        }
+        if (site != Site.WITNESS && !node.isStorageNode()) {
+            enrolment.issuer(id, home.resolve("issuer"));
+        }
+        ClusterFolderLayout.write(
+                home.resolve("mbr.json"), MbrFormat.print(mbr, clusterKey.getPrivate()));
+        if (seed.isPresent()) {
+            ClusterFolderLayout.write(home.resolve("resources.json"), seed.get());
+        }
+        ClusterFolderLayout.write(home.resolve("node.yml"), yaml(site, node, seed.isPresent()));
+        ClusterFolderLayout.folder(home.resolve("data"));
+        String role = seed.isPresent() ? "ACTIVE" : site == Site.WITNESS ? "WITNESS" : "STANDBY";
+        new SiteRoleFile(role, mbr.epoch(), mbr.lineage()).write(home.resolve("data/role.json"));
+        return home.resolve("node.yml");
+    }
+
+    private String yaml(Site site, NodeAddress node, boolean seeded) {
+        StringBuilder yaml = new StringBuilder();
+        yaml.append("# Written by holdfast. Every key: NodeConfig, or break one and start.\n")
+                .append("node: ")
+                .append(node.id())
+                .append('\n')
+                .append("site: ")
+                .append(site.word())
+                .append('\n')
+                .append("roles: [")
+                .append(
+                        String.join(
+                                ", ",
+                                NodeConfig.ROLES.stream().filter(node.roles()::contains).toList()))
+                .append("]\n")
+                .append("mbr: mbr.json\n")
+                .append("identity: identity\n");
+        boolean storage = node.roles().contains(NodeConfig.STORAGE);
+        boolean catalog = node.roles().contains(NodeConfig.CATALOG_SERVER);
+        if (storage) {
+            yaml.append("storageIdentity: storage-identity\n");
+        }
+        if (storage && !node.isStorageNode()) {
+            yaml.append("rehearsalIdentity: rehearsal-identity\n");
+        }
+        if (site != Site.WITNESS && !node.isStorageNode()) {
+            yaml.append("issuer: issuer\n");
+        }
+        yaml.append("data: data\n");
+        if (seeded) {
+            yaml.append("seed: resources.json\n");
+        }
+        yaml.append("listen:\n")
+                .append("  host: '")
+                .append(node.host())
+                .append("'\n")
+                .append("  rest: ")
+                .append(node.restPort())
+                .append('\n')
+                .append("  raft: ")
+                .append(node.raftPort())
+                .append('\n')
+                .append("  site: ")
+                .append(node.sitePort())
+                .append('\n');
+        if (catalog) {
+            yaml.append("  catalog: ").append(ClusterPlan.CATALOG).append('\n');
+        }
+        if (storage) {
+            yaml.append("  storage: ")
+                    .append(storagePort)
+                    .append('\n')
+                    .append("devices: ['")
+                    .append(device)
+                    .append("']\n");
+        }
+        if (catalog) {
+            yaml.append("catalog:\n")
+                    .append("  name: ")
+                    .append(ClusterPlan.catalogName(site))
+                    .append('\n')
+                    .append("  database: sqlite\n");
+        }
+        return yaml.toString();
+    }
+}

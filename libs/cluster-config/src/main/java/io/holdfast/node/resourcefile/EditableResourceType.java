@@ -1,0 +1,507 @@
+package io.holdfast.node.resourcefile;
+
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.standard.BooleanParser;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.ReplicationResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ResourceFields;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * The user-editable resource types in dependency order, with the field names used in files and commands. Excludes machine-written
+ * types: keys, operators, revocations and reports.
+ */
+public enum EditableResourceType {
+    /** When jobs start. */
+    SCHEDULE(
+            Resource.Type.SCHEDULE,
+            "schedules",
+            "Schedules: when backups start.",
+            "nightly --cron '30 1 * * *' --zone Europe/Berlin",
+            ResourceField.optional(
+                    "cron",
+                    "CRON",
+                    "Minute, hour, day of month, month, day of week: '30 1 * * *' is each night"
+                            + " at half past one. With a window it only names the days, and may be omitted."),
+            ResourceField.optional("zone", "ZONE", "Time zone. Default: UTC."),
+            ResourceField.optional(
+                    "level", "LEVEL", "full, incremental or rehearsal. Default: incremental."),
+            ResourceField.optional(
+                    "window",
+                    "HH:MM-HH:MM",
+                    "Spread the starts over these hours, as in 22:00-06:00; critical clients first. None begins after them."),
+            ResourceField.optional("perGroup", "N", "Maximum concurrent backups per group."),
+            ResourceField.optional("perStorage", "N", "Maximum concurrent backups per storage."),
+            ResourceField.optional(
+                    "perNetwork",
+                    "N",
+                    "Maximum concurrent backups per network: a /24, a /64, or the domain of a host name.")),
+    /** How long data is kept. */
+    POLICY(
+            Resource.Type.POLICY,
+            "policies",
+            "Policies: how long backups are kept, and when they count as safe (green).",
+            "gold --retention 'P35D, monthly 12' --green-at dr-data --rpo 3h --rto 1h",
+            ResourceField.required(
+                    "retention", "RETENTION", "Comma-separated retention rules, or: forever."),
+            ResourceField.optional(
+                    "retentionDr", "RETENTION", "Retention at DR. Default: the same as at local."),
+            ResourceField.optional(
+                    "drMayExpireFirst",
+                    ResourceField.TRUTH,
+                    "Whether DR may expire a backup that local still keeps."),
+            ResourceField.optional(
+                    "greenAt",
+                    "LEVEL",
+                    "When a backup is green. local: it is complete at the active site. dr-log: the other"
+                            + " site has its metadata, too. dr-data: it can be restored there. Default: local."),
+            ResourceField.optional(
+                    "lock",
+                    "DURATION",
+                    "How long new backups are immutable, as in P30D. It can never"
+                            + " be shortened, and each store enforces it by its own clock. It"
+                            + " also locks what a compromised client sends: set a quota, too."),
+            ResourceField.optional(
+                    "rpo",
+                    "TIME",
+                    "Recovery point objective, as in 3h: clients are backed up as"
+                            + " often as needed to meet it, in addition to their schedule."),
+            ResourceField.optional(
+                    "rto",
+                    "TIME",
+                    "Recovery time objective, as in 1h. 'client list' shows the time measured in actual restores."),
+            ResourceField.optional(
+                    "maxShrink",
+                    "PERCENT",
+                    "Warn, and keep earlier good backups, when a source of ten or more files loses"
+                            + " more than this percentage of them, or a dump of its bytes. Default: 50."),
+            ResourceField.optional(
+                    "quota",
+                    "SIZE",
+                    "Upload limit per client over 30 days, as in 500GB; or none. Data that a client has sent before and still has is not sent again.")),
+    /** Where backups go. */
+    DEVICE(
+            Resource.Type.DEVICE,
+            "devices",
+            "Devices: the backup targets of the local site.",
+            "archive --ip 10.10.11.45 --storage 10.10.11.44:6543 --location /backup",
+            ResourceField.required("ip", "IP", "Address of the backup media."),
+            ResourceField.required(
+                    "storage", "HOST:PORT", "Where the storage's media agent listens, at local."),
+            ResourceField.required(
+                    "location",
+                    "PATH",
+                    "The folder below which each client has its own; or s3://BUCKET/PREFIX, which its node must be given, too: holdfast storage attach --help"),
+            ResourceField.optional(
+                    "storages",
+                    "NODES",
+                    "Make its storage a pool of these nodes' storages, as in l1,l2,l4,d1,d2; a site of which none is named is unchanged. Chunks move automatically."),
+            ResourceField.optional(
+                    "moveRate",
+                    "SIZE",
+                    "Rebalancing rate limit per pool member, per second. Default: 50MB.")),
+    /** Which backups there are. */
+    CATALOG(
+            Resource.Type.CATALOG,
+            "catalogs",
+            "Catalogs: the databases that list the backups.",
+            "se --node l2",
+            ResourceField.required("address", "HOST:PORT", "Where it is served, at local."),
+            ResourceField.optional(
+                    "combined",
+                    ResourceField.TRUTH,
+                    "Whether it is the one at DR into which all others are replicated.")),
+    /** What stands for what at DR. */
+    REPLICATION(
+            Resource.Type.REPLICATION,
+            "replication",
+            "The Replication table: maps local addresses to their DR addresses.",
+            "10.10.11.45 --remote 10.50.4.4",
+            ResourceField.required("remote", "HOST[:PORT]", "Its address at DR.")),
+    /** What clients have in common. */
+    GROUP(
+            Resource.Type.GROUP,
+            "groups",
+            "Groups: clients that have schedule, policy and device in common.",
+            "sales --schedule nightly --policy gold --device storage",
+            ResourceField.naming(
+                    "schedule", Resource.Type.SCHEDULE, "When its clients are backed up."),
+            ResourceField.naming(
+                    "policy", Resource.Type.POLICY, "How long their backups are kept."),
+            ResourceField.naming("device", Resource.Type.DEVICE, "Where their backups go.")),
+    /** A system whose data is backed up. */
+    CLIENT(
+            Resource.Type.CLIENT,
+            "clients",
+            "Clients: the systems whose data is backed up.",
+            "db1 --group sales --owner finance",
+            ResourceField.required(
+                    "address", "HOST:PORT", "Where its agent listens at the local site."),
+            ResourceField.optional(
+                    "drAddress",
+                    "HOST:PORT",
+                    "Where the agent of its DR system listens. Without: suspended in DR."),
+            ResourceField.optional(
+                    "critical",
+                    ResourceField.TRUTH,
+                    "The business needs this client after a failover."),
+            ResourceField.required(
+                    "source",
+                    "PATH...",
+                    "What is backed up: an absolute path on the client, or METHOD://NAME as postgres://orders. May be repeated."),
+            ResourceField.required("owner", "OWNER", "The data owner."),
+            ResourceField.naming(
+                    "group", Resource.Type.GROUP, "Sets its schedule, policy and device."),
+            ResourceField.naming("catalog", Resource.Type.CATALOG, "Default: the cluster's.")
+                    .optional(),
+            ResourceField.naming(
+                            "domainKey",
+                            Resource.Type.DOMAIN_KEY,
+                            "Its dedup domain: data that clients of one key have in common is stored once. After a change, its next backup is sent in full. Default: "
+                                    + ClusterFolderCreator.DOMAIN_KEY
+                                    + ".")
+                    .optional(),
+            ResourceField.optional(
+                    "exclude",
+                    "PATTERN...",
+                    "Exclude matching paths: *.tmp anywhere, build/ a folder, /var/cache"
+                            + " from a source's root or as a full path. The last match wins; !"
+                            + " includes again, except inside an excluded folder. May be repeated."),
+            ResourceField.optional(
+                    "oneFileSystem",
+                    ResourceField.TRUTH,
+                    "Exclude file systems that are mounted below the source."),
+            ResourceField.optional(
+                    "excludeCaches",
+                    ResourceField.TRUTH,
+                    "Exclude folders that are marked as caches by a CACHEDIR.TAG."),
+            ResourceField.optional(
+                    "excludeLarger", "SIZE", "Exclude files larger than this, as in 2GB."),
+            ResourceField.optional(
+                    "snapshot",
+                    ResourceField.TRUTH,
+                    "Back up from a snapshot; its sources must be on btrfs, or each backup"
+                            + " fails. The two programs below then run around the snapshot alone."),
+            ResourceField.optional(
+                    "runBefore",
+                    "PROGRAM",
+                    "Run this program in the folder data/hooks of its agent"
+                            + " before each backup; if it fails, no backup is made."),
+            ResourceField.optional(
+                    "runAfter", "PROGRAM", "The same after each backup, whatever its result."),
+            ResourceField.optional(
+                    "runLimit",
+                    "TIME",
+                    "Timeout for each hook, and for a dump that writes nothing, as in 10m. Default: 1h."),
+            ResourceField.optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
+            ResourceField.optional(
+                    "quota",
+                    "SIZE",
+                    "Upload limit over 30 days, as in 500GB; or none. Default: its policy's quota."),
+            ResourceField.optional(
+                    "tag",
+                    "TEXT",
+                    "For a device: its tag, which selects its settings in a group restore. If it reports another tag, it is neither backed up nor restored."),
+            ResourceField.optional(
+                    "retired",
+                    ResourceField.TRUTH,
+                    "No longer backed up; its backups can be restored until they expire.")),
+    /** Whose data it is. */
+    OWNER(
+            Resource.Type.OWNER,
+            "owners",
+            "Data owners: who sees, restores and certifies clients in the portal.",
+            "finance --person ada --person mert --test-folder /srv/restore-tests",
+            ResourceField.optional(
+                    "person",
+                    "USER...",
+                    "A user of role data-owner who acts for all clients with this owner. May be repeated."),
+            ResourceField.optional(
+                    "testFolder",
+                    "PATH",
+                    "Where on these clients restore tests and copies go. Without it there are none."),
+            ResourceField.optional(
+                    "testProgram",
+                    "PROGRAM",
+                    "In the folder hooks of these clients' agents: makes a container or a machine of each restore test.")),
+
+    /** Whom to call. */
+    CONTACT(
+            Resource.Type.CONTACT,
+            "contacts",
+            "Contacts: whom to call when a site does not answer.",
+            "machine-room --phone '+90 262 555 01 19' --site local",
+            ResourceField.required(
+                    "phone", "NUMBER", "The console shows it before anybody takes over."),
+            ResourceField.optional(
+                    "site", "SITE", "The site that they can check: local or dr. Default: both.")),
+
+    /** Who is told what. */
+    ALERT(
+            Resource.Type.ALERT,
+            "alerts",
+            "Alerts: who is notified of problems, and how.",
+            "ops --via mail --to ops@example.org --from backup@example.org --smtp mail.example.org:587",
+            ResourceField.required(
+                    "via",
+                    "CHANNEL",
+                    "mail, webhook, slack, teams or program. The URL of a webhook is its secret."),
+            ResourceField.optional("to", "ADDRESS...", "Mail: a recipient. May be repeated."),
+            ResourceField.optional("from", "ADDRESS", "Mail: its sender."),
+            ResourceField.optional(
+                    "smtp", "HOST:PORT", "Mail: the server. Each node must reach it."),
+            ResourceField.optional(
+                    "tls",
+                    "TLS",
+                    "Mail: starttls, implicit or none. Default: implicit at port 465, else starttls."),
+            ResourceField.optional(
+                    "user", "USER", "Mail: the login name. The password is its secret."),
+            ResourceField.optional(
+                    "oauthTokenUrl",
+                    "URL",
+                    "Mail: log in with OAuth (XOAUTH2), with tokens from this endpoint. The alert's secret is then the client secret."),
+            ResourceField.optional("oauthClientId", "ID", "Mail: the client id for OAuth."),
+            ResourceField.optional(
+                    "oauthScope",
+                    "SCOPE",
+                    "Mail: the scope for OAuth. Default: that of Exchange Online."),
+            ResourceField.optional(
+                    "program",
+                    "PROGRAM",
+                    "Its name in the folder data/hooks of each node. It reads the message as JSON."),
+            ResourceField.optional(
+                    "severity",
+                    "SEVERITY",
+                    "Minimum severity: warning or critical. Default: warning."),
+            ResourceField.optional("owner", "OWNER", "Only report this owner's clients."),
+            ResourceField.naming("group", Resource.Type.GROUP, "Only report this group's clients.")
+                    .optional(),
+            ResourceField.optional(
+                    "gather", "TIME", "How long to collect events into one message. Default: 1m."),
+            ResourceField.optional(
+                    "ownersAt",
+                    "PLACE...",
+                    "Data owners may have their own messages sent through this channel to a mail domain, or to URLs with this prefix: https://hooks.example.org/. May be repeated."));
+
+    /** Where an agent listens unless its address says otherwise. */
+    public static final int AGENT_PORT = 3456;
+
+    /** The free field that keeps the comment above a resource in a file. */
+    static final String COMMENT = "comment";
+
+    /** Begins the keys of people's own fields, in a file as {@code notes: {KEY: ...}}. */
+    static final String NOTE = "notes.";
+
+    /** Begins the same in the cluster state. Every other free field is a program's: a client's keys are there. */
+    private static final String KEPT_NOTE = "note.";
+
+    /** The fields whose values are keywords, in any letter case. */
+    private static final Set<String> KEYWORDS =
+            Set.of("level", "greenAt", "site", "via", "tls", "severity");
+
+    private static final String REGION = "region";
+
+    private final Resource.Type type;
+    private final String section;
+    private final String description;
+    private final String example;
+
+    @SuppressWarnings("ImmutableEnumChecker") // made by List.of, of records
+    private final List<ResourceField> fields;
+
+    EditableResourceType(
+            Resource.Type type,
+            String section,
+            String description,
+            String example,
+            ResourceField... fields) {
+        this.type = type;
+        this.section = section;
+        this.description = description;
+        this.example = example;
+        this.fields = List.of(fields);
+    }
+
+    /** The kind of a type; empty for what programs alone write. */
+    public static Optional<EditableResourceType> of(Resource.Type type) {
+        for (EditableResourceType kind : values()) {
+            if (kind.type == type) {
+                return Optional.of(kind);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The type in the resource DB. */
+    public Resource.Type type() {
+        return type;
+    }
+
+    /** Its section in a file: {@code clients}. */
+    public String section() {
+        return section;
+    }
+
+    /** One sentence about all of them. */
+    public String description() {
+        return description;
+    }
+
+    /** Name and options of one, as in an example. */
+    public String example() {
+        return example;
+    }
+
+    /** Its fields, in the order in which files and lists have them. */
+    public List<ResourceField> fields() {
+        return fields;
+    }
+
+    /** {@code client db1}. */
+    public String called(String name) {
+        return type.word() + " " + name;
+    }
+
+    // ---------------------------------------------------------------- to words and back
+
+    /** What a resource says, by the keys of a file; without what is not set. */
+    public Map<String, String> words(Resource resource) {
+        Map<String, String> words = new LinkedHashMap<>();
+        for (ResourceField field : fields) {
+            String value = value(resource, field.key());
+            if (!value.isEmpty()
+                    && !(field.key().equals("domainKey")
+                            && value.equals(ClusterFolderCreator.DOMAIN_KEY))) {
+                words.put(field.key(), value);
+            }
+        }
+        if (!resource.domain().isEmpty()) {
+            words.put(REGION, resource.domain());
+        }
+        resource.optional()
+                .forEach((key, value) -> {
+                    if (key.startsWith(KEPT_NOTE)) {
+                        words.put(NOTE + key.substring(KEPT_NOTE.length()), value);
+                    }
+                });
+        return words;
+    }
+
+    private String value(Resource resource, String key) {
+        if (this == REPLICATION) {
+            return ReplicationResource.of(resource).remote().toString();
+        }
+        return switch (place(key)) {
+            case "category" -> resource.category().equals("critical") ? "true" : "";
+            case "catalog" -> resource.catalog().orElse("");
+            default -> resource.info().getOrDefault(place(key), "");
+        };
+    }
+
+    private String place(String key) {
+        if (this != CLIENT) {
+            return key;
+        }
+        return switch (key) {
+            case "critical" -> "category";
+            case "source" -> "sourcePath";
+            default -> key;
+        };
+    }
+
+    /**
+     * The resource that some words describe, with every field checked.
+     *
+     * @param words by the keys of a file; an empty one is not set
+     * @param comment lines for the reader; empty for none
+     * @param old the resource of which this is a change: what programs have written in it stays
+     * @throws FormatException naming the resource and the field
+     */
+    public Resource resource(
+            UUID id,
+            String name,
+            Map<String, String> words,
+            String comment,
+            Optional<Resource> old) {
+        Map<String, String> info = new TreeMap<>();
+        Map<String, String> free = new TreeMap<>();
+        old.ifPresent(o ->
+                o.optional()
+                        .forEach((key, value) -> {
+                            if (!key.startsWith(KEPT_NOTE) && !key.equals(COMMENT)) {
+                                free.put(key, value);
+                            }
+                        }));
+        if (!comment.isEmpty()) {
+            free.put(COMMENT, comment);
+        }
+        Map<String, String> set = new TreeMap<>(words);
+        set.values().removeIf(String::isEmpty);
+        set.forEach((key, value) -> {
+            if (key.startsWith(NOTE)) {
+                free.put(KEPT_NOTE + key.substring(NOTE.length()), value);
+            } else if (fields.stream().anyMatch(f -> f.key().equals(key))) {
+                info.put(place(key), KEYWORDS.contains(key) ? Letters.lower(value) : value);
+            }
+        });
+        String category = "";
+        Optional<String> catalog = Optional.empty();
+        if (this == CLIENT) {
+            category = truth(name, info.remove("category")) ? "critical" : "non-critical";
+            catalog = Optional.ofNullable(info.remove("catalog"));
+            info.putIfAbsent("domainKey", ClusterFolderCreator.DOMAIN_KEY);
+            info.computeIfPresent("address", (_, address) -> withAgentPort(address));
+            info.computeIfPresent("drAddress", (_, address) -> withAgentPort(address));
+        } else if (this == POLICY) {
+            info.putIfAbsent("greenAt", "local");
+        } else if (this == REPLICATION) {
+            String remote = info.remove("remote");
+            if (remote == null) {
+                throw new FormatException(called(name), "", 0, "'remote'; it is missing");
+            }
+            info.putAll(
+                    new ReplicationResource(Endpoint.parse(name), Endpoint.parse(remote))
+                            .toResource(id)
+                            .info());
+        }
+        return ResourceFields.canonical(
+                new Resource(
+                        id,
+                        set.getOrDefault(REGION, ""),
+                        category,
+                        name,
+                        type,
+                        info,
+                        catalog,
+                        free));
+    }
+
+    /** The address with the default port, unless it has a port. */
+    public static String withAgentPort(String address) {
+        try {
+            Endpoint endpoint = Endpoint.parse(address);
+            return endpoint.port().isPresent()
+                    ? address
+                    : Endpoint.of(endpoint.host(), AGENT_PORT).toString();
+        } catch (FormatException _) {
+            return address; // refused later, with the names of client and field
+        }
+    }
+
+    private boolean truth(String name, @org.jspecify.annotations.Nullable String text) {
+        return text != null
+                && BooleanParser.tryParse(text)
+                        .orElseThrow(() ->
+                                new FormatException(
+                                        called(name) + ", 'critical'", text, 0, "true or false"));
+    }
+}

@@ -1,0 +1,41 @@
+package io.holdfast.common;
+
+/**
+ * Receives alarms about behaviour that indicates an attacker or a broken program. Code that refuses such a request also raises an
+ * alarm. Thread-safe; never throws.
+ */
+@FunctionalInterface
+public interface SecurityAlarmSink {
+    /** A peer's certificate is not that of the expected peer. */
+    String WRONG_IDENTITY = "wrong-identity";
+
+    /** An epoch that no change of the active site can have led to. */
+    String IMPOSSIBLE_EPOCH = "impossible-epoch";
+
+    /** An epoch from a peer that may not announce one. */
+    String FOREIGN_EPOCH = "foreign-epoch";
+
+    /** A session with a storage without a ticket that allows it, or beyond what its ticket allows. */
+    String TICKET = "ticket";
+
+    /** An agent uploaded something that is not a frame, or a frame that it may not send that way. */
+    String NO_FRAME = "no-frame";
+
+    /** A client has used up its budget of server time at a storage. */
+    String BUSY = "busy";
+
+    /** A REST or gRPC request that its sender may not make. */
+    String REQUEST = "request";
+
+    /** A reported outcome that contradicts the storage. */
+    String FALSE_REPORT = "false-report";
+
+    /**
+     * Raises an alarm.
+     *
+     * @param subject who did it: {@code client victim}, {@code node d1}, or the URI of a certificate
+     * @param kind few words of small letters joined by hyphens, from a fixed set: what it was
+     * @param message what happened, to which thing, for a person
+     */
+    void raise(String subject, String kind, String message);
+}

@@ -1,0 +1,250 @@
+package io.holdfast.agent.database;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.holdfast.agent.piece.JobFailed;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.zip.CRC32;
+import java.util.zip.DataFormatException;
+import java.util.zip.Inflater;
+
+/** The start of a MariaDB binary log event, enough to tell what it belongs to. The rest stays in the stream. */
+final class BinlogEventHead {
+    /** Of an event at once. */
+    static final int MOST_BYTES = 1 << 17;
+
+    /** Where the first one stands in a log, after the magic number. */
+    static final int FIRST = 4;
+
+    /** Time (4), type (1), server (4), size (4), next position (4), flags (2). */
+    private static final int HEADER = 19;
+
+    private static final int QUERY = 2;
+    private static final int COMMIT = 16;
+    private static final int LOAD_QUERY = 18;
+    private static final int TABLE_MAP = 19;
+    private static final int INCIDENT = 26;
+    private static final int IGNORABLE = 28;
+    private static final int XA_PREPARE = 38;
+    private static final int BEGIN = 162;
+    private static final int PACKED_QUERY = 165;
+
+    /** A transaction's first event has a number (8), a domain (4), and then these flags. */
+    private static final int FLAGS = HEADER + 12;
+
+    private static final int MAY_BE_IGNORED = 0x80;
+    private static final int HAS_GROUP = 2;
+    private static final int PREPARES_XA = 64;
+    private static final int ENDS_XA = 128;
+
+    private final byte[] head;
+    private final long size;
+
+    private BinlogEventHead(byte[] head, long size) {
+        this.head = head;
+        this.size = size;
+    }
+
+    /**
+     * The next one; empty at the end of the log.
+     *
+     * @throws EOFException when it breaks off
+     */
+    static Optional<BinlogEventHead> read(InputStream in) throws IOException {
+        byte[] header = in.readNBytes(HEADER);
+        if (header.length == 0) {
+            return Optional.empty();
+        }
+        if (header.length < HEADER) {
+            throw new EOFException();
+        }
+        long size = Integer.toUnsignedLong(ByteBuffer.wrap(header).order(LITTLE_ENDIAN).getInt(9));
+        if (size < HEADER) {
+            throw damaged();
+        }
+        int wanted = (int) Math.min(size, MOST_BYTES) - HEADER;
+        byte[] body = in.readNBytes(wanted);
+        if (body.length < wanted) {
+            throw new EOFException();
+        }
+        byte[] head = ByteBuffer.allocate(HEADER + wanted).put(header).put(body).array();
+        return Optional.of(new BinlogEventHead(head, size));
+    }
+
+    static JobFailed damaged() {
+        return new JobFailed(
+                "A binary log of this backup is damaged; nothing was restored. Omit --until");
+    }
+
+    /** What was read of it. */
+    byte[] head() {
+        return head;
+    }
+
+    /** In the place of {@link #head}: its time and size, as much of a note as fits, and zeros, as an event that the decoder passes over. */
+    byte[] blankHead(String note) {
+        byte[] blank = Arrays.copyOf(Arrays.copyOf(head, HEADER), head.length);
+        blank[4] = IGNORABLE;
+        blank[HEADER - 2] = (byte) MAY_BE_IGNORED;
+        System.arraycopy(
+                note.getBytes(ISO_8859_1),
+                0,
+                blank,
+                HEADER,
+                Math.min(note.length(), blank.length - HEADER));
+        return blank;
+    }
+
+    /** What {@link #blankHead} has noted; empty for any other event. */
+    String note() throws JobFailed {
+        int end = HEADER;
+        while (type() == IGNORABLE && end < head.length && head[end] != 0) {
+            end++;
+        }
+        return text(HEADER, end);
+    }
+
+    long size() {
+        return size;
+    }
+
+    /** How many of its bytes are still in the stream. */
+    long unread() {
+        return size - head.length;
+    }
+
+    /** Since 1970, by the clock of its session. */
+    long seconds() {
+        return Integer.toUnsignedLong(ByteBuffer.wrap(head).order(LITTLE_ENDIAN).getInt(0));
+    }
+
+    private int type() {
+        return Byte.toUnsignedInt(head[4]);
+    }
+
+    /** Of a log's first event: whether the server has not closed the file, as after a crash. */
+    boolean saysInUse() {
+        return (head[HEADER - 2] & 1) != 0;
+    }
+
+    /** Whether the server says here that it has failed to log something. */
+    boolean isIncident() {
+        return type() == INCIDENT;
+    }
+
+    /** Whether it is the first of a transaction, which lasts up to the next such event. */
+    boolean begins() {
+        return type() == BEGIN;
+    }
+
+    /** Whether it begins the first half of an XA transaction: the changes, and XA PREPARE. */
+    boolean beginsXa() throws JobFailed {
+        return begins() && (at(FLAGS) & PREPARES_XA) != 0;
+    }
+
+    /** Whether it begins the second half: XA COMMIT or XA ROLLBACK alone. */
+    boolean beginsEndOfXa() throws JobFailed {
+        return begins() && (at(FLAGS) & ENDS_XA) != 0;
+    }
+
+    boolean isXaPrepare() {
+        return type() == XA_PREPARE;
+    }
+
+    /** The name that both halves begin with: a format (4), two lengths, and two texts. */
+    String xid() throws JobFailed {
+        int from = FLAGS + 1 + ((at(FLAGS) & HAS_GROUP) == 0 ? 0 : 8);
+        return text(from, from + 6 + at(from + 4) + at(from + 5));
+    }
+
+    private boolean isQuery() {
+        return type() == QUERY || type() == PACKED_QUERY || type() == LOAD_QUERY;
+    }
+
+    /** That of a table whose rows follow, or that which a statement's session used; else empty. Each char is one byte. */
+    String database() throws JobFailed {
+        return type() == TABLE_MAP || isQuery() ? text(databaseFrom(), databaseTo()) : "";
+    }
+
+    /** A query has its session's settings before the name. */
+    private int databaseFrom() throws JobFailed {
+        if (type() == TABLE_MAP) {
+            return HEADER + 9;
+        }
+        return HEADER + (type() == LOAD_QUERY ? 26 : 13) + at(HEADER + 11) + (at(HEADER + 12) << 8);
+    }
+
+    private int databaseTo() throws JobFailed {
+        return databaseFrom() + at(HEADER + 8);
+    }
+
+    /** How its statement begins; empty when it has none. Each char is one byte. */
+    String statement() throws JobFailed {
+        if (!isQuery()) {
+            return "";
+        }
+        int from = databaseTo() + 1;
+        return type() == PACKED_QUERY
+                ? unpacked(from + 1 + (at(from) & 7))
+                : text(from, head.length - (endsWithChecksum() ? 4 : 0));
+    }
+
+    private boolean endsWithChecksum() {
+        int end = head.length - 4;
+        return ByteBuffer.wrap(head).order(LITTLE_ENDIAN).getInt(end) == checksum(head, end);
+    }
+
+    private static int checksum(byte[] bytes, int length) {
+        CRC32 checksum = new CRC32();
+        checksum.update(bytes, 0, length);
+        return (int) checksum.getValue();
+    }
+
+    private String unpacked(int from) throws JobFailed {
+        try (Inflater inflater = new Inflater()) {
+            inflater.setInput(text(from, head.length).getBytes(ISO_8859_1));
+            byte[] plain = new byte[(int) Math.min(MOST_BYTES, 64 * size)];
+            return new String(plain, 0, inflater.inflate(plain), ISO_8859_1);
+        } catch (DataFormatException e) {
+            throw damaged();
+        }
+    }
+
+    /** In the place of {@link #beginsXa}: the beginning of a plain transaction. */
+    byte[] asPlainBegin() throws JobFailed {
+        byte[] body = Arrays.copyOf(text(HEADER, FLAGS).getBytes(ISO_8859_1), 19);
+        return as(BEGIN, body);
+    }
+
+    /** In the place of {@link #isXaPrepare}: the end of a plain transaction. */
+    byte[] asCommit() {
+        return as(COMMIT, new byte[8]);
+    }
+
+    /** In a log without checksums, the decoder overlooks the one that this has. */
+    private byte[] as(int type, byte[] body) {
+        ByteBuffer event = ByteBuffer.allocate(HEADER + body.length + 4).order(LITTLE_ENDIAN);
+        event.put(head, 0, HEADER).put(body).put(4, (byte) type).putInt(9, event.capacity());
+        return event.putInt(checksum(event.array(), event.position())).array();
+    }
+
+    private int at(int place) throws JobFailed {
+        if (place >= head.length) {
+            throw damaged();
+        }
+        return Byte.toUnsignedInt(head[place]);
+    }
+
+    private String text(int from, int to) throws JobFailed {
+        if (from > to || to > head.length) {
+            throw damaged();
+        }
+        return new String(head, from, to - from, ISO_8859_1);
+    }
+}

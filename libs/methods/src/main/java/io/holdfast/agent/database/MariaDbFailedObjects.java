@@ -1,0 +1,47 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.database.MariaDbScriptRunner.Failure;
+import io.holdfast.agent.piece.JobFailed;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The objects that a restore could not create. The first ones fail the restore, unless its target says to skip them. */
+final class MariaDbFailedObjects {
+    private final String target;
+    private final boolean skips;
+    private final Map<MariaDbObject, Failure> failures = new LinkedHashMap<>();
+
+    MariaDbFailedObjects(String target, boolean skips) {
+        this.target = target;
+        this.skips = skips;
+    }
+
+    boolean skips() {
+        return skips;
+    }
+
+    void add(Map<MariaDbObject, Failure> more) throws JobFailed {
+        more.forEach(failures::putIfAbsent);
+        if (!skips && !failures.isEmpty()) {
+            throw new JobFailed(
+                    "Nothing was restored into database %s: cannot create %s. Remove the cause, or add ?%s to the target to restore the rest"
+                            .formatted(
+                                    target,
+                                    NameListFormat.some(described()),
+                                    RestoreUndoLog.SKIP_FAILED));
+        }
+    }
+
+    List<MariaDbObject> objects() {
+        return List.copyOf(failures.keySet());
+    }
+
+    /** Each object with its error, which names the target in place of the staging database. */
+    List<String> described() {
+        return failures.entrySet().stream()
+                .map(one -> one.getKey() + " (" + one.getValue() + ")")
+                .map(text -> String.join(target, text.split("holdfast_new_\\p{XDigit}+", -1)))
+                .toList();
+    }
+}

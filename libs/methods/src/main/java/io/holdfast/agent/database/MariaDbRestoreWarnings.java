@@ -1,0 +1,136 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Warns about ways in which a restored database may differ from what users expect. */
+record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMonitor monitor) {
+    private static final String EVENTS =
+            "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";
+
+    private static final String CODE_THAT_MATCHES =
+            """
+            SELECT HEX(CONCAT(kind, ' ', name)) FROM (
+              SELECT 'trigger' AS kind, trigger_name AS name, action_statement AS body FROM information_schema.triggers WHERE trigger_schema = DATABASE()
+              UNION ALL SELECT 'view', table_name, view_definition FROM information_schema.views WHERE table_schema = DATABASE()
+              UNION ALL SELECT 'event', event_name, event_definition FROM information_schema.events WHERE event_schema = DATABASE()
+              UNION ALL SELECT 'routine', routine_name, routine_definition FROM information_schema.routines WHERE routine_schema = DATABASE()
+            ) AS bodies WHERE CONVERT(body USING utf8mb4) REGEXP CONVERT(x'<hex>' USING utf8mb4) ORDER BY kind, name\
+            """;
+
+    private static final String DEFINERS =
+            """
+            SELECT HEX(definer) FROM information_schema.triggers WHERE trigger_schema = DATABASE()
+            UNION SELECT HEX(definer) FROM information_schema.views WHERE table_schema = DATABASE() AND security_type = 'DEFINER'
+            UNION SELECT HEX(definer) FROM information_schema.events WHERE event_schema = DATABASE() AND definer NOT LIKE 'holdfast_guest_%'
+            UNION SELECT HEX(definer) FROM information_schema.routines WHERE routine_schema = DATABASE() AND security_type = 'DEFINER'\
+            """;
+
+    private static final String ACCOUNTS = "SELECT HEX(CONCAT(user, '@', host)) FROM mysql.user";
+
+    /** Warns of definers that the server lacks. Answers that for an outcome, or nothing. */
+    String missingDefiners() throws IOException {
+        List<String> definers = new ArrayList<>(server.names(monitor, database, DEFINERS));
+        if (definers.isEmpty()) {
+            return "";
+        }
+        if (server.ifPermitted(ACCOUNTS).isEmpty()) {
+            monitor.say(
+                    "definers",
+                    "not checked without SELECT on mysql.user: " + NameListFormat.some(definers));
+            return "";
+        }
+        definers.removeAll(server.names(monitor, "", ACCOUNTS));
+        return warn(
+                "This server lacks the definers %s. Their views, triggers, routines and events fail until you run CREATE USER and GRANT for them",
+                definers);
+    }
+
+    /** The views that the server cannot open, as when their definer has no privileges in the database. */
+    List<String> invalidViews() throws IOException {
+        List<String> views =
+                server.names(
+                        monitor,
+                        database,
+                        "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW' ORDER BY 1");
+        // Preparing checks the definer's privileges, and runs nothing.
+        return List.copyOf(
+                new MariaDbScriptRunner(server, database, monitor)
+                        .each(
+                                views,
+                                view ->
+                                        "SET @query = _utf8mb4 x'%s'; PREPARE probe FROM @query;"
+                                                .formatted(
+                                                        hex(
+                                                                "SELECT * FROM "
+                                                                        + MariaDbClientRunner
+                                                                                .quoted(view))))
+                        .failures()
+                        .keySet());
+    }
+
+    /** For the outcome of a restore that is done, which a failed question must not turn into a failure. */
+    String viewsThatNeedGrants() {
+        try {
+            List<String> views = invalidViews();
+            return views.isEmpty()
+                    ? ""
+                    : ". These views work once their definers have privileges in this database: "
+                            + NameListFormat.some(views)
+                            + (server.isMySql()
+                                    ? ". If mysqldump then refuses one, create it again"
+                                    : "");
+        } catch (IOException e) {
+            return ". Its views were not checked: " + e.getMessage();
+        }
+    }
+
+    /** For an outcome, where the events are disabled; nothing if there are none. */
+    String disabledEvents() throws IOException {
+        List<String> events = server.names(monitor, database, EVENTS);
+        return events.isEmpty()
+                ? ""
+                : ". Its events are disabled: %s. Read each before you start it with ALTER EVENT ... ENABLE"
+                        .formatted(NameListFormat.some(events));
+    }
+
+    /** Warns of code that still names the database of which this one is a copy. Answers that for an outcome, or nothing. */
+    String codeThatNames(String original) throws IOException {
+        String qualifier =
+                "(^|[^\\w$.`\"])[`\"]?"
+                        + Pattern.quote(original.replace("`", "``"))
+                        + "[`\"]?\\s*\\.";
+        return warn(
+                "These seem to name the original database "
+                        + original.replace("%", "%%")
+                        + ", and would read or change it: %s. Correct them before you use the copy",
+                server.names(
+                        monitor, database, CODE_THAT_MATCHES.replace("<hex>", hex(qualifier))));
+    }
+
+    /** {@code ALTER EVENT} makes its user the definer, and the decoded log does not say who that was. */
+    void warnOfEventsAlteredInLogs() throws IOException {
+        NameListFormat.warn(
+                monitor,
+                "The logs altered these events, which has removed their definer: %s. They do not run until ALTER DEFINER = ... EVENT ... ENABLE",
+                server.names(
+                        monitor,
+                        database,
+                        "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() AND definer LIKE 'holdfast_guest_%'"));
+    }
+
+    private static String hex(String text) {
+        return HexFormat.of().formatHex(text.getBytes(UTF_8));
+    }
+
+    private String warn(String sentence, List<String> names) {
+        NameListFormat.warn(monitor, sentence, names);
+        return names.isEmpty() ? "" : ". " + sentence.formatted(NameListFormat.some(names));
+    }
+}

@@ -1,0 +1,275 @@
+package io.holdfast.agent.database;
+
+import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
+
+import com.google.common.collect.Maps;
+import io.holdfast.agent.database.MariaDbObject.Kind;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Puts the staging database in the place of the target; MariaDB cannot rename a database. Tables change places in one statement.
+ * {@linkplain MariaDbStoredCodeDao Code} cannot move between databases, so the new code is created after that. Old views are renamed out of
+ * the way, because a broken one could not be created again; other old code is dropped, and created again when a step fails.
+ */
+final class MariaDbStagingSwap {
+    /** Names are compared as bytes: two databases may differ in case alone. */
+    private static final String KEYS_OF_OTHERS =
+            """
+            SELECT HEX(CONCAT(constraint_schema, '.', table_name, ' (', constraint_name, ') to ', referenced_table_name))
+            FROM information_schema.referential_constraints
+            WHERE HEX(unique_constraint_schema) = HEX(DATABASE()) AND HEX(constraint_schema) <> HEX(DATABASE())
+            AND referenced_table_name IN (SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE())\
+            """;
+
+    private final MariaDbClientRunner server;
+    private final RestoreUndoLog restore;
+    private final JobMonitor lasting;
+    private final JobMonitor monitor;
+    private final String target;
+    private final String staging;
+    private final String old;
+
+    /** The renaming of a table or view; {@code from} and {@code to} are qualified and quoted. */
+    private record Move(String name, String from, String to) {
+        Move back() {
+            return new Move(name, to, from);
+        }
+
+        String clause() {
+            return from + " TO " + to;
+        }
+    }
+
+    MariaDbStagingSwap(
+            MariaDbClientRunner server,
+            RestoreUndoLog restore,
+            String target,
+            String staging,
+            JobMonitor monitor) {
+        this.server = server;
+        this.restore = restore;
+        this.lasting = restore.lasting();
+        this.monitor = monitor;
+        this.target = target;
+        this.staging = staging;
+        this.old = restore.name("old");
+    }
+
+    /** Refuses a database to whose tables another one has foreign keys, for these would follow the old tables. */
+    static void requireReplaceable(MariaDbClientRunner server, String target, JobMonitor monitor)
+            throws IOException {
+        List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
+        if (!keys.isEmpty()) {
+            throw new JobFailed(
+                    ("Database %s is unchanged: replacing it would break foreign keys of other databases:"
+                                    + " %s. Restore under another name; or drop these keys, restore, and add them again")
+                            .formatted(target, NameListFormat.some(keys)));
+        }
+    }
+
+    /** Gives the target the staged tables and this code, ends the restore, and drops what is left of both databases. */
+    void replace(List<MariaDbCodeDefinition> code, MariaDbFailedObjects failures)
+            throws IOException {
+        MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, lasting);
+        List<MariaDbObject> dropped = new ArrayList<>(live.list());
+        MariaDbStoredCodeDao.Read oldCode = live.read(dropped);
+        List<MariaDbObject> oldViews =
+                dropped.stream().filter(one -> one.kind() == Kind.VIEW).toList();
+        dropped.removeAll(oldViews);
+        List<MariaDbCodeDefinition> added = new ArrayList<>(code);
+        for (MariaDbCodeDefinition one : oldCode.definitions()) {
+            // An unchanged routine stays, and so keeps the grants on it.
+            if ((one.kind() == Kind.FUNCTION || one.kind() == Kind.PROCEDURE)
+                    && added.remove(one)) {
+                dropped.remove(one.object());
+            }
+        }
+        List<Move> out = moves(target, old);
+        Set<String> damaged = unreadable(out);
+        List<MariaDbObject> viewsAside = new ArrayList<>();
+        for (MariaDbObject view : oldViews) {
+            String aside = old + "_" + viewsAside.size();
+            viewsAside.add(new MariaDbObject(Kind.VIEW, aside));
+            out.add(new Move(view.name(), in(target, view.name()), in(target, aside)));
+            if (oldCode.failures().containsKey(view)) {
+                damaged.add(view.name());
+            }
+        }
+        List<Move> in = moves(staging, target);
+        List<List<String>> defaults = defaultsOfSequences(staging);
+        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, staging, monitor);
+        staged.drop(staged.list());
+        requireReplaceable(server, target, monitor); // again: the load may have taken hours
+        monitor.checkCancelled();
+
+        server.sql(lasting, "", "CREATE DATABASE " + old);
+        restore.unlessDone(
+                "Database " + old + ", with the tables that " + target + " had,",
+                _ -> dropOldIfEmpty());
+        restore.unlessDone(
+                "Database " + target + ", without some of its triggers, routines or events,",
+                _ -> putBack(live, oldCode));
+        live.drop(dropped);
+        exchange(out, in, damaged);
+        pointAtOwnSequences(defaults);
+        adoptCollation();
+        restore.unlessDone(
+                "A part of the restore in " + target,
+                _ -> live.drop(added.stream().map(MariaDbCodeDefinition::object).toList()));
+        live.create(added, failures);
+
+        restore.done();
+        restore.atEnd("Each replaced view, now " + old + "_N,", _ -> live.drop(viewsAside));
+        restore.atEnd(
+                "Database " + staging, _ -> server.sql(lasting, "", "DROP DATABASE " + staging));
+        restore.atEnd(
+                "The replaced database, now " + old + ",",
+                _ -> server.sql(lasting, "", "DROP DATABASE " + old));
+    }
+
+    private static String in(String database, String table) {
+        return quoted(database) + "." + quoted(table);
+    }
+
+    private List<Move> moves(String from, String to) throws IOException {
+        return server.tables(monitor, from).stream()
+                .map(table -> new Move(table, in(from, table), in(to, table)))
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    private Set<String> unreadable(List<Move> tables) throws IOException {
+        return failing(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 0").stream()
+                .map(Move::name)
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    private Set<Move> failing(List<Move> moves, Function<Move, String> statement)
+            throws IOException {
+        return new MariaDbScriptRunner(server, target, lasting)
+                .each(moves, move -> LineFilterStream.raw(statement.apply(move)) + ";")
+                .failures()
+                .keySet();
+    }
+
+    /** Damaged tables come last, one by one: a table that the server can neither read nor rename must be dropped, which is final. */
+    private void exchange(List<Move> out, List<Move> in, Set<String> damaged) throws IOException {
+        Predicate<Move> late = move -> damaged.contains(move.name());
+        move(Stream.concat(out.stream(), in.stream()).filter(late.negate()).toList());
+        for (Move one : out.stream().filter(late).toList()) {
+            if (failing(List.of(one), move -> "RENAME TABLE " + move.clause()).isEmpty()) {
+                moveBackUnlessDone(List.of(one));
+            } else {
+                monitor.warn(
+                        "The replaced "
+                                + one.from()
+                                + " is too damaged to be set aside, and is dropped at once");
+                // Where the .frm file is damaged, the first DROP TABLE removes only that, and the
+                // second one the data.
+                new MariaDbStoredCodeDao(server, target, lasting)
+                        .drop(
+                                Stream.of(Kind.VIEW, Kind.TABLE, Kind.TABLE)
+                                        .map(kind -> new MariaDbObject(kind, one.name()))
+                                        .toList());
+            }
+        }
+        move(in.stream().filter(late).toList());
+    }
+
+    private void move(List<Move> moves) throws IOException {
+        if (!moves.isEmpty()) {
+            rename(moves.stream());
+            moveBackUnlessDone(moves);
+        }
+    }
+
+    private void moveBackUnlessDone(List<Move> moves) {
+        restore.unlessDone(
+                "A part of the restore in " + target,
+                _ -> rename(moves.reversed().stream().map(Move::back)));
+    }
+
+    private void rename(Stream<Move> moves) throws IOException {
+        change("RENAME TABLE " + moves.map(Move::clause).collect(Collectors.joining(", ")));
+    }
+
+    private void change(String statements) throws IOException {
+        server.sql(lasting, target, MariaDbScriptRunner.SESSION + statements);
+    }
+
+    private void adoptCollation() throws IOException {
+        String was = server.collation(lasting, target);
+        change("ALTER DATABASE COLLATE '" + server.collation(lasting, staging) + "'");
+        restore.unlessDone(
+                "The backup's collation in " + target,
+                _ -> change("ALTER DATABASE COLLATE '" + was + "'"));
+    }
+
+    /** Creates what is missing of the old code. */
+    private void putBack(MariaDbStoredCodeDao live, MariaDbStoredCodeDao.Read oldCode)
+            throws IOException {
+        Set<MariaDbObject> present = Set.copyOf(live.list());
+        MariaDbFailedObjects lost = new MariaDbFailedObjects(target, true);
+        lost.add(Maps.filterKeys(oldCode.failures(), object -> !present.contains(object)));
+        live.create(
+                oldCode.definitions().stream()
+                        .filter(one -> !present.contains(one.object()))
+                        .toList(),
+                lost);
+        if (!lost.objects().isEmpty()) {
+            throw new JobFailed("cannot create " + NameListFormat.some(lost.described()));
+        }
+    }
+
+    private void dropOldIfEmpty() throws IOException {
+        if (!server.tables(lasting, old).isEmpty()) {
+            throw new JobFailed("they could not be moved back");
+        }
+        server.sql(lasting, "", "DROP DATABASE " + old);
+    }
+
+    /** Table, column and default of each column that takes its values from a sequence. */
+    private List<List<String>> defaultsOfSequences(String database) throws IOException {
+        return server.rows(
+                lasting,
+                database,
+                "SELECT HEX(table_name), HEX(column_name), HEX(column_default) FROM information_schema.columns"
+                        + " WHERE table_schema = DATABASE() AND LOCATE('`"
+                        + database
+                        + "`.', column_default)"
+                        + " AND table_name NOT IN (SELECT table_name FROM information_schema.views WHERE table_schema = DATABASE())");
+    }
+
+    /** A table that has moved still names its sequences at their old place, and cannot be opened unless they are there. */
+    private void pointAtOwnSequences(List<List<String>> defaults) throws IOException {
+        if (defaults.isEmpty()) {
+            return;
+        }
+        List<String> sequences =
+                server.names(
+                        lasting,
+                        target,
+                        "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'SEQUENCE'");
+        List<String> steps = new ArrayList<>();
+        sequences.forEach(name -> steps.add("CREATE SEQUENCE " + staging + "." + quoted(name)));
+        for (List<String> column : defaults) {
+            steps.add(
+                    "ALTER TABLE %s ALTER %s SET DEFAULT (%s)"
+                            .formatted(
+                                    quoted(column.get(0)),
+                                    quoted(column.get(1)),
+                                    column.get(2).replace(quoted(staging) + ".", "")));
+        }
+        sequences.forEach(name -> steps.add("DROP SEQUENCE " + staging + "." + quoted(name)));
+        change("SET system_versioning_alter_history = KEEP; " + String.join("; ", steps));
+    }
+}

@@ -1,0 +1,165 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.database.MariaDbObject.Kind;
+import io.holdfast.agent.database.MariaDbScriptRunner.Failure;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/** Lists, reads, creates and drops the <em>code</em> of one database: its views, routines, triggers and events. */
+record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMonitor monitor) {
+    private static final String OBJECTS =
+            """
+            SELECT HEX('TRIGGER'), HEX(trigger_name) FROM information_schema.triggers WHERE trigger_schema = DATABASE() ORDER BY action_order;
+            SELECT HEX('VIEW'), HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW';
+            SELECT HEX('EVENT'), HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE();
+            SELECT HEX(CONCAT(routine_type)), HEX(routine_name) FROM information_schema.routines WHERE HEX(routine_schema) = HEX(DATABASE())\
+            """;
+
+    private static final String DEFINER_FUNCTIONS =
+            """
+            SELECT HEX(routine_name) FROM information_schema.routines
+            WHERE HEX(routine_schema) = HEX(DATABASE()) AND routine_type = 'FUNCTION' AND security_type = 'DEFINER'\
+            """;
+
+    /** The definitions that the server shows, and why it does not show the others. */
+    record Read(List<MariaDbCodeDefinition> definitions, Map<MariaDbObject, Failure> failures) {}
+
+    private MariaDbScriptRunner batch() {
+        return new MariaDbScriptRunner(server, database, monitor);
+    }
+
+    /** In the order of creation. */
+    List<MariaDbObject> list() throws IOException {
+        return server.rows(monitor, database, OBJECTS).stream()
+                .map(row -> new MariaDbObject(Kind.of(row.getFirst()), row.getLast()))
+                .sorted(Comparator.comparing(MariaDbObject::kind))
+                .toList();
+    }
+
+    Read read(List<MariaDbObject> objects) throws IOException {
+        var result =
+                batch().each(
+                                objects,
+                                object ->
+                                        object.statement(
+                                                "SET character_set_results = binary, sql_quote_show_create = 1; SHOW CREATE %s %s"));
+        Read read = new Read(new ArrayList<>(), result.failures());
+        List<MariaDbObject> shown =
+                objects.stream().filter(object -> !read.failures().containsKey(object)).toList();
+        if (shown.size() != result.rows().size()) {
+            throw new JobFailed(
+                    "The database's client program did not print one definition for each object of "
+                            + database);
+        }
+        for (int i = 0; i < shown.size(); i++) {
+            MariaDbObject object = shown.get(i);
+            MariaDbCodeDefinition.parse(object, result.rows().get(i))
+                    .ifPresentOrElse(
+                            read.definitions()::add,
+                            () ->
+                                    read.failures()
+                                            .put(
+                                                    object,
+                                                    new Failure(
+                                                            0,
+                                                            0,
+                                                            "the restoring user may not read its definition")));
+        }
+        return read;
+    }
+
+    /** Drops as many as can be dropped, the last one first. What stays fails the step that it is in the way of. */
+    void drop(List<MariaDbObject> objects) throws IOException {
+        var _ = batch().each(objects.reversed(), MariaDbObject::drop);
+    }
+
+    /** Creates the objects of one kind after the other, so that no event starts in a restore that fails before. */
+    void create(List<MariaDbCodeDefinition> definitions, MariaDbFailedObjects failures)
+            throws IOException {
+        failures.add(run(only(definitions, Kind::isRoutine), UnaryOperator.identity()));
+        failures.add(createViews(only(definitions, Kind.VIEW::equals)));
+        failures.add(run(only(definitions, Kind.TRIGGER::equals), UnaryOperator.identity()));
+        failures.add(run(only(definitions, Kind.EVENT::equals), UnaryOperator.identity()));
+    }
+
+    private static List<MariaDbCodeDefinition> only(
+            List<MariaDbCodeDefinition> all, Predicate<Kind> kind) {
+        return all.stream().filter(one -> kind.test(one.kind())).toList();
+    }
+
+    /**
+     * The server refuses a view on a view or function whose definer is missing or has no privileges in this database. So all of
+     * them are first made {@code SQL SECURITY INVOKER}, and get their own setting only after everything that uses them.
+     */
+    private Map<MariaDbObject, Failure> createViews(List<MariaDbCodeDefinition> views)
+            throws IOException {
+        if (views.isEmpty()) {
+            return Map.of();
+        }
+        List<String> functions = server.names(monitor, database, DEFINER_FUNCTIONS);
+        try {
+            setSecurity(functions, "INVOKER");
+            List<MariaDbCodeDefinition> created = new ArrayList<>();
+            Map<MariaDbObject, Failure> failures = createAsInvoker(views, created);
+            failures.putAll(
+                    run(
+                            created.reversed(),
+                            sql -> sql.replaceFirst("CREATE", "CREATE OR REPLACE")));
+            drop(List.copyOf(failures.keySet()));
+            return failures;
+        } finally {
+            setSecurity(functions, "DEFINER");
+        }
+    }
+
+    /** Tries the failed views again while any succeeds, which puts {@code created} in dependency order. */
+    private Map<MariaDbObject, Failure> createAsInvoker(
+            List<MariaDbCodeDefinition> views, List<MariaDbCodeDefinition> created)
+            throws IOException {
+        Map<MariaDbObject, Failure> failures =
+                run(
+                        views,
+                        sql -> sql.replaceFirst(" SQL SECURITY \\w+ ", " SQL SECURITY INVOKER "));
+        List<MariaDbCodeDefinition> failed = new ArrayList<>();
+        views.forEach(view -> (failures.containsKey(view.object()) ? failed : created).add(view));
+        return failed.size() == views.size() ? failures : createAsInvoker(failed, created);
+    }
+
+    private void setSecurity(List<String> functions, String security) throws IOException {
+        if (!functions.isEmpty()) {
+            List<String> statements =
+                    functions.stream()
+                            .map(name ->
+                                    "ALTER FUNCTION "
+                                            + MariaDbClientRunner.quoted(name)
+                                            + " SQL SECURITY "
+                                            + security)
+                            .toList();
+            server.sql(
+                    monitor,
+                    database,
+                    MariaDbScriptRunner.SESSION + String.join(";\n", statements));
+        }
+    }
+
+    private Map<MariaDbObject, Failure> run(
+            List<MariaDbCodeDefinition> definitions, UnaryOperator<String> edit)
+            throws IOException {
+        Map<MariaDbObject, Failure> failures = new LinkedHashMap<>();
+        if (!definitions.isEmpty()) {
+            String collation = server.collation(monitor, database);
+            batch().each(definitions, one -> one.edited(edit).script(collation))
+                    .failures()
+                    .forEach((one, failure) -> failures.put(one.object(), failure));
+        }
+        return failures;
+    }
+}

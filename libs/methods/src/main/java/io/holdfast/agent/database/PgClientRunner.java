@@ -1,0 +1,183 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.ProgramOutput;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Runs client programs against a PostgreSQL server; by default the local one, as user {@code postgres}.
+ *
+ * @param maintenance the database in which {@link #sql} runs
+ */
+record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String maintenance) {
+    /** The databases that most servers let everybody connect to. */
+    static final List<String> MAINTENANCE = List.of("postgres", "template1");
+
+    /** The name of its file of settings. */
+    static final String KIND = "postgres";
+
+    private static final Map<String, String> VARIABLES =
+            Map.of(
+                    "host", "PGHOST",
+                    "port", "PGPORT",
+                    "user", "PGUSER",
+                    "password", "PGPASSWORD",
+                    "ca", "PGSSLROOTCERT");
+
+    /** Connects by the first of some databases that lets this user in: any of them may be dropped, closed or damaged. */
+    static PgClientRunner connect(
+            DatabaseConnectionConfig server, JobMonitor monitor, List<String> databases)
+            throws IOException {
+        List<JobFailed> failures = new ArrayList<>();
+        for (String database : databases) {
+            try {
+                String version =
+                        new PgClientRunner(server, new PgVersion(10, 0), database)
+                                .sql(monitor, "SHOW server_version");
+                return new PgClientRunner(server, PgVersion.parse(version), database);
+            } catch (JobFailed e) {
+                failures.add(e);
+            }
+        }
+        throw failures.getFirst();
+    }
+
+    /** The installed versions of a client program, the best for this server first. */
+    List<ExternalProgram> programs(String name) throws IOException {
+        return PgProgramLocator.candidates(
+                server, name, version, server.get("user").isPresent() ? "" : KIND);
+    }
+
+    ExternalProgram client(String name, String database) throws IOException {
+        return connecting(programs(name).getFirst(), database);
+    }
+
+    /** Lets a program connect. The database goes by the environment: as an argument, a name may be a connection string. */
+    ExternalProgram connecting(ExternalProgram client, String database) {
+        ExternalProgram program =
+                client.with("PGDATABASE", database)
+                        .with("PGAPPNAME", "holdfast")
+                        .with("PGCONNECT_TIMEOUT", "30")
+                        .with("PGSSLMODE", server.get("ca").isPresent() ? "verify-full" : "prefer")
+                        .and("--no-password");
+        if (server.get("socket").isPresent()) {
+            program = program.with("PGHOST", server.get("socket").get());
+        }
+        for (Map.Entry<String, String> variable : VARIABLES.entrySet()) {
+            if (server.get(variable.getKey()).isPresent()) {
+                program = program.with(variable.getValue(), server.get(variable.getKey()).get());
+            }
+        }
+        return program;
+    }
+
+    /** Reads statements, and answers bare rows whose columns are parted by '|'. Never for what another client has written. */
+    ExternalProgram psql(String database) throws IOException {
+        return client("psql", database)
+                .with("PGCLIENTENCODING", "UTF8")
+                .and(
+                        "--no-psqlrc",
+                        "--quiet",
+                        "--no-align",
+                        "--tuples-only",
+                        "--set=ON_ERROR_STOP=1");
+    }
+
+    /** Runs statements in the maintenance database. */
+    String sql(JobMonitor monitor, String statements) throws IOException {
+        return psql(maintenance).text(monitor, script(statements));
+    }
+
+    /** The same for an answer of any size. The caller closes it. */
+    InputStream answer(JobMonitor monitor, String statements) throws IOException {
+        return psql(maintenance)
+                .output(
+                        monitor,
+                        new ByteArrayInputStream(
+                                script(statements).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Runs a query whose answer is one JSON value. */
+    JsonView json(JobMonitor monitor, String query) throws IOException {
+        return Json.parse(sql(monitor, query)).view();
+    }
+
+    /**
+     * Runs a script, and answers the errors that did not stop it.
+     *
+     * @param variables of {@code psql}, as {@code ON_ERROR_STOP=0}
+     */
+    List<String> attempt(JobMonitor monitor, InputStream statements, String... variables)
+            throws IOException {
+        ExternalProgram psql =
+                psql(maintenance)
+                        .mergingErrors()
+                        .and("--set=VERBOSITY=terse")
+                        .and(Stream.of(variables).map(variable -> "--set=" + variable).toList());
+        List<String> errors = new ArrayList<>();
+        ProgramOutput said = new ProgramOutput(errors::add);
+        InputStream quiet =
+                new ByteArrayInputStream(
+                        script("SET client_min_messages = error").getBytes(StandardCharsets.UTF_8));
+        try (InputStream output =
+                psql.output(monitor, new SequenceInputStream(quiet, statements))) {
+            said.read(output);
+        } catch (JobFailed e) {
+            throw new JobFailed(e.getMessage() + ": " + said.lastLine());
+        }
+        // What libpq prints while it connects, as after an upgrade of the C library.
+        return errors.stream().filter(line -> !line.matches("(WARNING|DETAIL|HINT):.*")).toList();
+    }
+
+    boolean isSuperuser(JobMonitor monitor) throws IOException {
+        return sql(monitor, "SHOW is_superuser").equals("on");
+    }
+
+    boolean isStandby(JobMonitor monitor) throws IOException {
+        return sql(monitor, "SELECT pg_is_in_recovery()").equals("t");
+    }
+
+    private static String script(String statements) {
+        return "SET search_path = pg_catalog; SET client_min_messages = warning; SET statement_timeout = 0;\n"
+                + statements
+                + ";\n";
+    }
+
+    /** All but the three that every server has. Any database can be made a template, so that mark excuses none. */
+    List<String> databases(JobMonitor monitor) throws IOException {
+        return sql(
+                        monitor,
+                        "SELECT datname FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1')")
+                .lines()
+                .toList();
+    }
+
+    /** A name in a statement. */
+    static String quoted(String name) {
+        return '"' + name.replace("\"", "\"\"") + '"';
+    }
+
+    /** A text where a statement takes no expression. */
+    static String literal(String value) {
+        return "E'" + value.replace("\\", "\\\\").replace("'", "''") + "'";
+    }
+
+    /** A text in an expression, whatever signs it has. */
+    static String text(String value) {
+        return "convert_from(decode('%s', 'hex'), 'UTF8')"
+                .formatted(HexFormat.of().formatHex(value.getBytes(StandardCharsets.UTF_8)));
+    }
+}

@@ -1,0 +1,167 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Creates, replaces and drops a database from outside, so that none of this depends on its health. */
+record PgDatabaseAdmin(PgClientRunner postgres, String name) {
+    /** Autovacuum's sessions may be beyond this user's rights; the server ends those itself. */
+    private static final String END_SESSIONS =
+            """
+            DECLARE other int; BEGIN
+              PERFORM pg_stat_clear_snapshot();
+              FOR other IN SELECT pid FROM pg_stat_activity WHERE datname = $name LOOP
+                BEGIN PERFORM pg_terminate_backend(other); EXCEPTION WHEN insufficient_privilege THEN NULL; END;
+              END LOOP;
+            END\
+            """;
+
+    /** One transaction. A rename bars new sessions while it waits for the old ones; one may slip in just before. */
+    private static final String SWAP =
+            """
+            SET lock_timeout = '60s';
+            DO $$ BEGIN
+              FOR try IN 1..5 LOOP
+                $endSessions;
+                BEGIN
+                  EXECUTE format('ALTER DATABASE %I RENAME TO $old', $name);
+                  EXIT;
+                EXCEPTION WHEN object_in_use THEN
+                  IF try = 5 THEN RAISE; END IF;
+                END;
+              END LOOP;
+              EXECUTE format('ALTER DATABASE $new RENAME TO %I', $name);
+            END $$\
+            """;
+
+    /** Nobody can drop a template. */
+    private static final String DROP =
+            """
+            DO $$ BEGIN
+              IF EXISTS (SELECT FROM pg_database WHERE datname = $name AND datistemplate) THEN
+                EXECUTE format('ALTER DATABASE %I IS_TEMPLATE false', $name);
+              END IF;
+              $endSessions;
+            END $$;
+            DROP DATABASE IF EXISTS
+            """;
+
+    private static final String MISSING_RIGHTS =
+            """
+            SELECT statement FROM pg_roles, LATERAL (
+              SELECT format('ALTER ROLE %I CREATEDB', rolname) WHERE NOT rolcreatedb
+              UNION ALL SELECT format('ALTER ROLE %I CREATEROLE', rolname) WHERE $createsRoles AND NOT rolcreaterole
+              UNION ALL SELECT format('GRANT %I TO %I', pg_get_userbyid(datdba), rolname) FROM pg_database
+                WHERE datname = $name AND NOT pg_has_role(datdba, 'USAGE')) missing(statement)
+            WHERE rolname = current_user AND NOT rolsuper\
+            """;
+
+    private static final String ATTACHED =
+            """
+            SELECT format('SELECT pg_drop_replication_slot(%L)', slot_name) FROM pg_replication_slots WHERE database = $name
+            UNION ALL SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $name\
+            """;
+
+    private String filled(String template) {
+        return template.replace("$endSessions", END_SESSIONS)
+                .replace("$name", PgClientRunner.text(name));
+    }
+
+    private List<String> rows(JobMonitor monitor, String query) throws IOException {
+        return postgres.sql(monitor, filled(query)).lines().toList();
+    }
+
+    boolean exists(JobMonitor monitor) throws IOException {
+        return !rows(monitor, "SELECT 1 FROM pg_database WHERE datname = $name").isEmpty();
+    }
+
+    List<String> subscriptions(JobMonitor monitor) throws IOException {
+        return postgres.version().atLeast(10)
+                ? rows(
+                        monitor,
+                        "SELECT quote_ident(subname) FROM pg_subscription, pg_database d WHERE subdbid = d.oid AND datname = $name")
+                : List.of();
+    }
+
+    /** Refuses, before anything is loaded, what would fail or do harm when the restored database takes this name. */
+    void requireRestorable(JobMonitor monitor, boolean createsRoles) throws IOException {
+        if (postgres.isStandby(monitor)) {
+            throw new JobFailed(
+                    "Nothing was restored: this server is a standby. Restore on its primary, or promote it first");
+        }
+        List<String> rights =
+                rows(
+                        monitor,
+                        MISSING_RIGHTS.replace("$createsRoles", Boolean.toString(createsRoles)));
+        if (!rights.isEmpty()) {
+            throw new JobFailed(
+                    "Nothing was restored: the user in %s lacks privileges. Name an administrator there, or run: %s"
+                            .formatted(postgres.server().file(), String.join("; ", rights)));
+        }
+        List<String> attached = new ArrayList<>(rows(monitor, ATTACHED));
+        subscriptions(monitor)
+                .forEach(subscription -> attached.add("DROP SUBSCRIPTION " + subscription));
+        if (!attached.isEmpty()) {
+            throw new JobFailed(
+                    "Nothing was restored: database %s has subscriptions, logical replication slots or prepared transactions, which would stay with the replaced one. Restore under another name with --target, or first run in it: %s"
+                            .formatted(name, String.join("; ", attached)));
+        }
+    }
+
+    /** Creates it empty, and closed to everybody but its owner. */
+    void create(JobMonitor monitor, String options) throws IOException {
+        try {
+            postgres.sql(
+                    monitor,
+                    "CREATE DATABASE %1$s TEMPLATE template0 %2$s; REVOKE ALL ON DATABASE %1$s FROM PUBLIC"
+                            .formatted(PgClientRunner.quoted(name), options));
+        } catch (JobFailed e) {
+            throw new JobFailed(
+                    "Nothing was restored: the server cannot create a database like the original. If it lacks the locale, install that and restart the server. "
+                            + e.getMessage());
+        }
+    }
+
+    void renameTo(JobMonitor monitor, PgDatabaseAdmin target) throws IOException {
+        postgres.sql(
+                monitor,
+                "ALTER DATABASE "
+                        + PgClientRunner.quoted(name)
+                        + " RENAME TO "
+                        + PgClientRunner.quoted(target.name()));
+    }
+
+    /** Ends its sessions, renames it to {@code old}, and gives its name to {@code fresh}. Both of those names are plain words. */
+    void swap(JobMonitor monitor, PgDatabaseAdmin fresh, PgDatabaseAdmin old) throws IOException {
+        try {
+            postgres.sql(
+                    monitor,
+                    filled(SWAP.replace("$old", old.name()).replace("$new", fresh.name())));
+        } catch (JobFailed e) {
+            throw new JobFailed(
+                    "Database "
+                            + name
+                            + " cannot be replaced. Stop the programs that use it, or restore under another name with --target. "
+                            + e.getMessage());
+        }
+    }
+
+    void drop(JobMonitor monitor) throws IOException {
+        postgres.sql(monitor, filled(DROP) + PgClientRunner.quoted(name));
+    }
+
+    /** Drops a half-restored database. Its subscriptions prevent that, and name the original's slots, which must stay. */
+    void discard(JobMonitor monitor) throws IOException {
+        for (String subscription : subscriptions(monitor)) {
+            postgres.psql(name)
+                    .text(
+                            monitor,
+                            "ALTER SUBSCRIPTION %1$s SET (slot_name = NONE); DROP SUBSCRIPTION %1$s;"
+                                    .formatted(subscription));
+        }
+        drop(monitor);
+    }
+}

@@ -1,0 +1,187 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.ProgramOutput;
+import io.holdfast.agent.stream.StoredDump;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The archive that {@code pg_dump} writes and {@code pg_restore} loads. It is not compressed, so what has not changed is stored
+ * once. No {@code psql} reads it, and so no {@code \!}.
+ */
+final class PgDumpArchive {
+    /** The note with the major version of the server that was dumped. Backups of 0.2 have none. */
+    static final String SERVER_VERSION = "server-version";
+
+    private static final String DUMP_VERSION = "pg_dump-version";
+    private static final String STREAM = "dump.pgdump";
+    private static final Pattern SUBSCRIPTION =
+            Pattern.compile("\\d+; \\d+ \\d+ SUBSCRIPTION - (.*) \\S*");
+    private static final Pattern NO_TABLESPACE =
+            Pattern.compile("could not set \"?default_tablespace\"? to (.*?): ");
+
+    /** Errors that lose nothing: a timeout that an older server lacks, and what a new database has by itself. */
+    private static final Pattern HARMLESS =
+            Pattern.compile(
+                    "Command was: (SET \\w+_timeout = 0;$|CREATE SCHEMA public;$|COMMENT ON EXTENSION |COMMENT ON SCHEMA public IS 'standard public schema';$)");
+
+    /** Errors that are the server's and not an object's, and so are never skipped. */
+    private static final Pattern SERVER_FAILURE =
+            Pattern.compile(
+                    "no connection to the server|server closed the connection|FATAL:|PANIC:|No space left on device|out of memory");
+
+    private final PgClientRunner postgres;
+    private final StoredDump stored;
+    private final ExternalProgram pgRestore;
+    private final List<String> subscriptions;
+
+    private PgDumpArchive(
+            PgClientRunner postgres,
+            StoredDump stored,
+            ExternalProgram pgRestore,
+            List<String> subscriptions) {
+        this.postgres = postgres;
+        this.stored = stored;
+        this.pgRestore = pgRestore;
+        this.subscriptions = subscriptions;
+    }
+
+    static void add(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        ExternalProgram pgDump = postgres.programs("pg_dump").getFirst();
+        PgVersion version = PgVersion.of(pgDump, monitor);
+        dump.add(
+                STREAM,
+                postgres.connecting(pgDump, database).and("--format=custom", "--compress=0"));
+        dump.note(SERVER_VERSION, postgres.version().toString());
+        dump.note(DUMP_VERSION, version.toString());
+        if (version.compareTo(postgres.version()) > 0) {
+            monitor.warn(
+                    "pg_dump %1$s is newer than the server, so a restore needs pg_restore %1$s or later. Install the client programs of PostgreSQL %2$s, or name their folder as 'programs' in %3$s"
+                            .formatted(version, postgres.version(), postgres.server().file()));
+        }
+        if (!postgres.isSuperuser(monitor)) {
+            NameListFormat.warn(
+                    monitor,
+                    "This backup lacks subscription %s: only a superuser can dump subscriptions",
+                    new PgDatabaseAdmin(postgres, database).subscriptions(monitor));
+        }
+    }
+
+    /** Chooses the {@code pg_restore} that is closest to the server's version, and can read this archive. */
+    static PgDumpArchive open(PgClientRunner postgres, StoredDump stored) throws IOException {
+        List<JobFailed> failures = new ArrayList<>();
+        for (ExternalProgram candidate : postgres.programs("pg_restore")) {
+            List<String> subscriptions = new ArrayList<>();
+            try (InputStream contents =
+                    candidate
+                            .and("--list")
+                            .mayStopReading()
+                            .output(stored.monitor(), stored.peek(STREAM))) {
+                new ProgramOutput(_ -> {})
+                        .read(
+                                contents,
+                                line -> {
+                                    Matcher subscription = SUBSCRIPTION.matcher(line);
+                                    if (subscription.matches()) {
+                                        subscriptions.add(subscription.group(1));
+                                    }
+                                });
+                return new PgDumpArchive(postgres, stored, candidate, subscriptions);
+            } catch (JobFailed e) {
+                failures.add(e);
+            }
+        }
+        throw new JobFailed(
+                "Nothing was restored: no pg_restore on this client can read the dump. Install the client programs of PostgreSQL %s. %s"
+                        .formatted(
+                                stored.note(DUMP_VERSION).orElse("in the version that made it"),
+                                failures.getFirst().getMessage()));
+    }
+
+    /** Warns of what {@code pg_restore} leaves switched off. */
+    void report() {
+        NameListFormat.warn(
+                stored.monitor(),
+                "Subscription %s is restored disabled. To resume it, check its slot at the publisher, then: ALTER SUBSCRIPTION ... ENABLE, and ALTER SUBSCRIPTION ... REFRESH PUBLICATION",
+                subscriptions);
+    }
+
+    /**
+     * Loads the archive into an empty database.
+     *
+     * @return the objects that were left out; none unless {@code skipFailed}
+     */
+    List<String> load(String database, PgDatabaseSettings properties, boolean skipFailed)
+            throws IOException {
+        JobMonitor monitor = stored.monitor();
+        Set<String> skipped = new LinkedHashSet<>();
+        Set<String> tablespaces = new HashSet<>();
+        List<JobFailed> fatal = new ArrayList<>();
+        PgRestoreErrorParser messages =
+                new PgRestoreErrorParser((object, error) -> {
+                    Matcher tablespace = NO_TABLESPACE.matcher(error);
+                    if (SERVER_FAILURE.matcher(error).find()) {
+                        fatal.add(serverFailure(error));
+                    } else if (tablespace.lookingAt()) {
+                        if (!properties.listsTablespaces()
+                                && tablespaces.add(tablespace.group(1))) {
+                            monitor.warn(PgDatabaseSettings.missingTablespace(tablespace.group(1)));
+                        }
+                    } else if (!HARMLESS.matcher(error).find()) {
+                        if (object.isEmpty() || !skipFailed) {
+                            fatal.add(
+                                    object.isEmpty()
+                                            ? serverFailure(error)
+                                            : notCreated(object, error));
+                        } else if (skipped.add(object)) {
+                            monitor.warn(object + " is not restored, or only in part: " + error);
+                        }
+                    }
+                    if (!fatal.isEmpty()) {
+                        throw fatal.getFirst();
+                    }
+                });
+        ExternalProgram program =
+                postgres.connecting(pgRestore, database)
+                        .and("--verbose", "--dbname=" + database)
+                        .mergingErrors();
+        ProgramOutput said = new ProgramOutput(_ -> {});
+        try (InputStream output = program.output(monitor, stored.open(STREAM))) {
+            said.read(output, messages);
+        } catch (JobFailed e) {
+            // The exit code is 1 after any error, also a harmless one.
+            if (!messages.allErrorsHandled()) {
+                throw fatal.isEmpty() ? serverFailure(e.getMessage() + ": " + said.lastLines()) : e;
+            }
+        }
+        postgres.psql(database)
+                .text(
+                        monitor,
+                        "SET statement_timeout = 0; SET client_min_messages = error; ANALYZE;");
+        return List.copyOf(skipped);
+    }
+
+    private static JobFailed serverFailure(String error) {
+        return new JobFailed(
+                "The load was aborted, and the target is unchanged. Check the database server's log and free space, then restore again. "
+                        + error);
+    }
+
+    static JobFailed notCreated(String object, String error) {
+        return new JobFailed(
+                "%s cannot be restored: %s. The target is unchanged. Remove the cause, or restore without it: add '%s' to the target, as in --target 'postgres://NAME?%3$s'"
+                        .formatted(object, error, RestoreUndoLog.SKIP_FAILED));
+    }
+}

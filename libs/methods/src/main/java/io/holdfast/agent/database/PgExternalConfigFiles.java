@@ -1,0 +1,75 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The files of a PostgreSQL server's configuration that lie outside its data folder, as Debian's do. {@code pg_basebackup}
+ * leaves them out. The server reads them itself, so it may be on another machine.
+ */
+final class PgExternalConfigFiles {
+    /** Begins the name of each file's stream. */
+    static final String PREFIX = "config-";
+
+    /** Name and content of the three main files, and then of those that {@code config_file} includes. */
+    private static final String FILES =
+            """
+            SELECT encode(convert_to(regexp_replace(path, '.*/', ''), 'UTF8'), 'hex'), encode(pg_read_binary_file(path), 'hex')
+            FROM (SELECT setting AS path, 0 AS rank FROM pg_settings WHERE name IN ('config_file', 'hba_file', 'ident_file')
+              UNION SELECT sourcefile, 1 FROM pg_file_settings WHERE sourcefile <> current_setting('config_file')) AS files
+            WHERE strpos(path, current_setting('data_directory') || '/') <> 1 AND (pg_stat_file(path, true)).size IS NOT NULL
+            ORDER BY rank, path\
+            """;
+
+    private PgExternalConfigFiles() {}
+
+    /** Adds the files. Without them it is still a good dump, so their failure is a warning. */
+    static void add(PgClientRunner postgres, DumpWriter dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        if (!postgres.isSuperuser(monitor)) {
+            monitor.say(
+                    "configuration",
+                    "files outside the data folder are not kept: only a superuser may read them");
+            return;
+        }
+        String files;
+        try {
+            files = postgres.sql(monitor, FILES);
+        } catch (JobFailed e) {
+            monitor.warn(
+                    "The server's configuration outside its data folder is not in this backup. Add its folder as a source. "
+                            + e.getMessage());
+            return;
+        }
+        Set<String> taken = new HashSet<>();
+        for (String line : files.lines().toList()) {
+            String[] file = line.split("\\|", -1);
+            String plain =
+                    "%.200s"
+                            .formatted(new String(HexFormat.of().parseHex(file[0]), UTF_8))
+                            .replaceAll("[^\\w.-]", "_");
+            String name = plain;
+            for (int n = 2; !taken.add(name); n++) {
+                name = plain + "." + n;
+            }
+            dump.add(PREFIX + name, HexFormat.of().parseHex(file[1]));
+        }
+    }
+
+    /** The names of the files that a backup has. */
+    static List<String> names(StoredDump stored) {
+        return stored.names().stream()
+                .filter(name -> name.matches(PREFIX + "[\\w.-]+"))
+                .map(name -> name.substring(PREFIX.length()))
+                .toList();
+    }
+}

@@ -1,0 +1,73 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.stream.ProgramOutput;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the messages of {@code pg_restore --verbose}, and hands on each error with the object that it belongs to. Up to version
+ * 11 an error begins with {@code [archiver]}, later with {@code error:}. Its further lines have no prefix.
+ */
+final class PgRestoreErrorParser implements ProgramOutput.Listener {
+    private static final String PREFIX = "pg_restore: ";
+    private static final Pattern ENTRY =
+            Pattern.compile(
+                    PREFIX
+                            + "(?:\\[archiver(?: \\(db\\))?] Error )?from TOC entry \\d+; \\d+ \\d+ (.*) \\S*");
+    private static final Pattern ERROR =
+            Pattern.compile(
+                    PREFIX
+                            + "(?:error:|\\[archiver(?: \\(db\\))?](?! Error while)) (?:could not execute query: )?(.*)",
+                    Pattern.DOTALL);
+    private static final Pattern SUMMARY =
+            Pattern.compile("(?:" + PREFIX + "warning|WARNING): errors ignored on restore: (\\d+)");
+    private static final int MOST_CHARS = 600;
+
+    /** Decides on an error; throwing ends the restore. */
+    interface Handler {
+        /** @param object as {@code INDEX by_name}; empty for an error before the first object */
+        void failed(String object, String error) throws JobFailed;
+    }
+
+    private final Handler handler;
+    private final StringBuilder error = new StringBuilder();
+    private String object = "";
+    private long errors;
+    private boolean accounted;
+
+    PgRestoreErrorParser(Handler handler) {
+        this.handler = handler;
+    }
+
+    @Override
+    public void line(String line) throws JobFailed {
+        accounted = false;
+        Matcher summary = SUMMARY.matcher(line);
+        if (!line.startsWith(PREFIX) && !summary.matches()) {
+            if (!error.isEmpty() && error.length() < MOST_CHARS) {
+                error.append(' ').append(line.strip());
+            }
+            return;
+        }
+        if (!error.isEmpty()) {
+            errors++;
+            handler.failed(object, error.toString());
+            error.setLength(0);
+        }
+        Matcher entry = ENTRY.matcher(line);
+        Matcher begun = ERROR.matcher(line);
+        if (summary.matches()) {
+            accounted = summary.group(1).equals(Long.toString(errors));
+        } else if (entry.matches()) {
+            object = entry.group(1);
+        } else if (begun.matches()) {
+            error.append(begun.group(1));
+        }
+    }
+
+    /** Whether {@code pg_restore} reached the archive's end, and the handler has seen every error that it counted. */
+    boolean allErrorsHandled() {
+        return accounted;
+    }
+}

@@ -1,0 +1,179 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
+import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Starts an empty server in a {@link ScratchSandbox}, for a dump of one of the built-in methods. It ends with the sandbox. */
+final class ScratchServerLauncher {
+    private static final Duration POLL = Duration.ofMillis(250);
+    private static final int START_POLLS = 1200;
+
+    private ScratchServerLauncher() {}
+
+    /** Loads the dump as a restore does. */
+    interface Loader {
+        void load(boolean skipFailed) throws IOException;
+    }
+
+    /** @throws IOException when this machine cannot start such a server, which says nothing about the dump */
+    static Loader start(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
+        return switch (source.method()) {
+            case "postgres" -> postgres(sandbox, source, dump);
+            case "pgbase" -> pgBase(sandbox, dump);
+            case "sqlite" -> sqlite(sandbox, dump);
+            default -> mariaDb(sandbox, source, dump);
+        };
+    }
+
+    private static Identifier target(String location, boolean skipFailed) {
+        return new Identifier(
+                Endpoint.of("localhost", 1),
+                "WRITE",
+                skipFailed ? List.of(Identifier.positional(RestoreUndoLog.SKIP_FAILED)) : List.of(),
+                location);
+    }
+
+    private static PgVersion dumpedVersion(StoredDump dump) throws JobFailed {
+        return PgVersion.parse(
+                dump.note(PgDumpArchive.SERVER_VERSION)
+                        .orElseThrow(() ->
+                                new JobFailed(
+                                        "The backup does not say its version of PostgreSQL; the next one will")));
+    }
+
+    private static Loader postgres(ScratchSandbox sandbox, Source source, StoredDump dump)
+            throws IOException {
+        JobMonitor monitor = dump.monitor();
+        DatabaseConnectionConfig server =
+                sandbox.server().with("socket", "/tmp").with("user", PgClientRunner.KIND);
+        PgVersion version = dumpedVersion(dump);
+        ExternalProgram postgres = PgProgramLocator.best(server, "postgres", version);
+        if (PgVersion.of(postgres, monitor).compareTo(version) < 0) {
+            throw new JobFailed("PostgreSQL " + version + " is not installed on this client");
+        }
+        String data = sandbox.work().resolve("data").toString();
+        PgProgramLocator.best(server, "initdb", version)
+                .and(
+                        "-N",
+                        "-A",
+                        "trust",
+                        "-U",
+                        PgClientRunner.KIND,
+                        "-E",
+                        "UTF8",
+                        "--locale=C",
+                        "-D",
+                        data)
+                .text(monitor, "");
+        await(
+                postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off"),
+                monitor,
+                _ -> PgClientRunner.connect(server, monitor, List.of(PgClientRunner.KIND)));
+        return skipFailed -> PostgresMethod.load(server, target(source.what(), skipFailed), dump);
+    }
+
+    private static Loader pgBase(ScratchSandbox sandbox, StoredDump dump) throws IOException {
+        var _ = PgRecovery.serverProgram(sandbox.server(), dumpedVersion(dump), dump.monitor());
+        return _ ->
+                PgBaseBackupMethod.load(
+                        sandbox.server(),
+                        target(sandbox.work().resolve("data").toString(), false),
+                        dump);
+    }
+
+    private static Loader mariaDb(ScratchSandbox sandbox, Source source, StoredDump dump)
+            throws IOException {
+        JobMonitor monitor = dump.monitor();
+        String socket = "/tmp/scratch.sock";
+        DatabaseConnectionConfig server =
+                sandbox.server().with("socket", socket).with("user", "root");
+        boolean isMySql = source.method().equals("mysql");
+        ExternalProgram daemon = server.program(isMySql ? "mysqld" : "mariadbd", "");
+        List<String> options =
+                List.of(
+                        "--no-defaults",
+                        "--datadir=" + sandbox.work().resolve("data"),
+                        "--innodb-flush-log-at-trx-commit=0");
+        // On Debian, the programs with MySQL's names are MariaDB's.
+        ExternalProgram install =
+                daemon.and("--version").text(monitor, "").contains("MariaDB")
+                        ? server.program("mariadb-install-db", "")
+                                .and(options)
+                                .and(
+                                        "--auth-root-authentication-method=normal",
+                                        "--skip-test-db",
+                                        "--force")
+                        : daemon.and(options)
+                                .and("--initialize-insecure", "--secure-file-priv=/tmp");
+        install.text(monitor, "");
+        MariaDbClientRunner client = new MariaDbClientRunner(server, isMySql, "", "");
+        await(
+                daemon.and(options)
+                        .and(
+                                "--socket=" + socket,
+                                "--skip-networking",
+                                "--skip-log-bin",
+                                "--loose-mysqlx=0",
+                                "--event-scheduler=OFF",
+                                "--secure-file-priv=/tmp",
+                                "--max-allowed-packet=1G"),
+                monitor,
+                _ -> client.sql(monitor, "", "DO 1"));
+        String database =
+                MariaDbClientRunner.OF_THE_SERVER.contains(source.what()) ? "copy" : source.what();
+        return skipFailed -> {
+            try (RestoreUndoLog restore = new RestoreUndoLog(dump)) {
+                new MariaDbRestore(client, target(database, skipFailed), dump, restore)
+                        .run(Optional.empty());
+            }
+        };
+    }
+
+    private static Loader sqlite(ScratchSandbox sandbox, StoredDump dump) throws IOException {
+        Path file = sandbox.work().resolve("data");
+        ExternalProgram sqlite = sandbox.server().program("sqlite3", "");
+        sqlite.and("-version").text(dump.monitor(), "");
+        return _ -> {
+            dump.feed(
+                    SqliteMethod.DATABASE,
+                    sandbox.server().program("dd", "").and("of=" + file, "bs=1M", "status=none"));
+            String found =
+                    sqlite.and("-batch", "-bail", file.toString())
+                            .text(dump.monitor(), "PRAGMA quick_check(5);");
+            if (!found.equals("ok")) {
+                throw new JobFailed("SQLite finds the file damaged: " + found);
+            }
+        };
+    }
+
+    /** Starts a server, and waits until a query succeeds. */
+    private static void await(ExternalProgram daemon, JobMonitor monitor, RestoreUndoLog.Step query)
+            throws IOException {
+        RunningProgram server = daemon.start(monitor);
+        for (int poll = 0; ; poll++) {
+            PitrLogs.pause(POLL, monitor);
+            try {
+                query.run(monitor);
+                return;
+            } catch (JobFailed notYet) {
+                if (!server.isAlive()) {
+                    server.finish(); // throws the server's last words
+                }
+                if (poll == START_POLLS || !server.isAlive()) {
+                    throw notYet;
+                }
+            }
+        }
+    }
+}

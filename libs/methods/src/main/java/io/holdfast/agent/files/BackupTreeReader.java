@@ -1,0 +1,758 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PartPieces;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.chunk.Reference;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a folder with all that is below it, or one file, into a {@link PieceWriter}. A few equal workers take folders
+ * and files from a {@link ReadWorkQueue}. The worker that finishes the last entry of a folder writes the folder's manifest
+ * node, and goes on with the parent. A reader is used once.
+ *
+ * <p>What happens to a file that
+ *
+ * <table>
+ * <caption>Files that do not hold still</caption>
+ * <tr><td>vanishes after it was listed</td><td>warning, not in the piece</td></tr>
+ * <tr><td>cannot be read</td><td>warning, not in the piece</td></tr>
+ * <tr><td>changes while it is read</td><td>read once more; changes again: warning, kept as read</td></tr>
+ * <tr><td>is a socket</td><td>log line, not in the piece</td></tr>
+ * <tr><td>grows while it is read</td><td>read up to where it ended when it was opened</td></tr>
+ * <tr><td>has several names</td><td>read once; every name refers to the same number</td></tr>
+ * </table>
+ *
+ * <p>A file is not read when the {@link FileCache} knows it with the same size, times and
+ * inode. A file whose inode changed less than two seconds before it was looked at is never put into
+ * the cache: a second change within the granularity of its time stamps would not show.
+ *
+ * <p>Longer than 700 lines because a worker's steps, from listing a folder to writing its node, share all of the reader's state.
+ */
+final class BackupTreeReader implements PieceWriter.Source {
+    /** What an entry of a folder takes in memory until the folder is complete, without its name. */
+    private static final int ENTRY_BYTES = 500;
+
+    private static final String NO_MEMORY =
+            "this agent has no memory for more in one folder. Give it more: -Xmx in HOLDFAST_JAVA_OPTS";
+
+    private static final String NO_DATA =
+            "is neither a folder nor a file: the data of a device, pipe or socket is not backed up. For a disk, mount it and name that folder as the source";
+
+    private static final int MOST_HALF_RESTORED = 20;
+    private static final byte[] TOP = {};
+
+    private final BackupJob.Pass pass;
+    private final BackupJob.Spec spec;
+    private final JobMonitor monitor;
+    private final BackupJob.Hook hook;
+    private final Path source;
+    private final SnapshotView view;
+    private final Set<ChunkId> lacking;
+    private final FileScanner scanner;
+    private final FileCacheLookup cache;
+    private final FileCacheWriter next;
+    private final IncludeFilter sources;
+    private final MountPointTracker mounts;
+    private final ReadWorkQueue queue;
+    private final FolderHeapBudget memory;
+    private final HardLinkTracker inodes = new HardLinkTracker();
+    private final boolean seesAllAttributes = Posix.isRoot();
+    private volatile @Nullable ManifestEntry top;
+
+    private final LongAdder sourceBytes = new LongAdder();
+    private final LongAdder fileCount = new LongAdder();
+
+    private final SourceFileCounts counts;
+    private final Set<String> halfRestored = new ConcurrentSkipListSet<>();
+
+    /** Whether a disk is mounted on the source itself. */
+    private boolean sourceIsMounted;
+
+    private final LongAdder unchangedCount = new LongAdder();
+    private final LongAdder excludedCount = new LongAdder();
+    private final long mostEntryBytes;
+    private final AtomicLong entryBytes = new AtomicLong();
+
+    /** The source, or the folder that holds the one file that is the source; open while it runs. */
+    private int sourceFolder = -1;
+
+    BackupTreeReader(
+            BackupJob.Pass pass, FileScanner scanner, FileCacheLookup cache, FileCacheWriter next) {
+        this.pass = pass;
+        this.spec = pass.spec();
+        this.monitor = pass.monitor();
+        this.hook = pass.hook();
+        this.source = pass.source();
+        this.view = pass.moment();
+        this.lacking = pass.lacking();
+        this.scanner = scanner;
+        this.cache = cache;
+        this.next = next;
+        this.sources =
+                new IncludeFilter(spec.sources().stream().map(RestoreFolderManager::utf8).toList());
+        this.counts = new SourceFileCounts(sources, spec.sources().size());
+        this.mounts = new MountPointTracker(spec.source(), spec.mounted());
+        this.mostEntryBytes = hook.entryBytes();
+        this.memory = new FolderHeapBudget(hook::spareBytes, mostEntryBytes / 50);
+        this.queue = new ReadWorkQueue(spec.job(), monitor);
+    }
+
+    @Override
+    public PieceWriter.Contents readInto(PieceWriter writer) throws IOException {
+        monitor.forgetLeftOut();
+        List<Worker> workers = new ArrayList<>();
+        byte[] path = view.pathOf(source);
+        FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
+        boolean folder = stat.type() == ManifestEntry.Type.DIRECTORY;
+        sourceIsMounted = folder && isMounted(PathBytes.of(source));
+        sourceFolder =
+                folder
+                        ? openSource(path, Posix.O_DIRECTORY)
+                        : openSource(
+                                RestoreFolderManager.parent(path),
+                                Posix.O_DIRECTORY | Posix.O_PATH);
+        try {
+            for (int i = 0; i < Math.max(1, spec.workers()); i++) {
+                workers.add(new Worker(writer));
+            }
+            begin(workers.getFirst(), stat, path);
+            try (PartPieces.Saving _ = writer.parts().every(hook.partEvery())) {
+                queue.work(workers);
+            }
+            for (byte[] lost : sources.notFound()) {
+                monitor.warning(
+                        lost,
+                        "this source is not there, or behind a symlink; nothing of it is in"
+                                + " this backup. Mount what should be there, or correct the"
+                                + " client's sources");
+            }
+            ManifestEntry entry = top;
+            if (entry == null) {
+                throw new JobFailed(
+                        "Source " + source + " could not be read; nothing was backed up");
+            }
+            return new PieceWriter.Contents(entry, sourceBytes.sum(), fileCount.sum());
+        } finally {
+            workers.forEach(Worker::close);
+            Posix.close(sourceFolder);
+        }
+    }
+
+    private boolean isMounted(byte[] path) {
+        byte[] above = RestoreFolderManager.parent(path);
+        try {
+            FileScanner.Stat folder = scanner.stat(Posix.AT_FDCWD, path);
+            return folder.mountRoot()
+                    || scanner.stat(
+                                            Posix.AT_FDCWD,
+                                            above.length == 0
+                                                    ? RestoreFolderManager.utf8("/")
+                                                    : above)
+                                    .device()
+                            != folder.device();
+        } catch (IOException e) {
+            // Nobody may look there; what is in the folder can be read all the same.
+            return false;
+        }
+    }
+
+    private int openSource(byte[] folder, int flags) throws IOException {
+        try {
+            return view.open(folder, flags);
+        } catch (Posix.Failure e) {
+            throw new JobFailed(
+                    "Source "
+                            + source
+                            + " cannot be read ("
+                            + FileScanner.reason(e)
+                            + "); nothing was backed up");
+        }
+    }
+
+    @Override
+    public void beforeCommit() throws IOException {
+        hook.beforeCommit();
+        scanner.report(monitor);
+        if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
+            monitor.warning(
+                    TOP,
+                    "this backup contains no files: everything is excluded"
+                            + " by the client's settings. Correct its excludes");
+        } else if (excludedCount.sum() > 0) {
+            monitor.info(
+                    TOP,
+                    excludedCount.sum()
+                            + " files and folders were excluded by the client's settings");
+        }
+    }
+
+    /** What the backup tells of the tree, once its piece is committed to the store with this incarnation. */
+    BackupJob.Result result(PieceWriter.Committed piece, UUID incarnation) {
+        return new BackupJob.Result(
+                piece.header(),
+                piece.root(),
+                piece.bytes(),
+                piece.files(),
+                unchangedCount.sum(),
+                counts.files(),
+                monitor.leftOut(),
+                monitor.warnings(),
+                mounts.now(),
+                mounts.missing(),
+                List.copyOf(halfRestored),
+                incarnation);
+    }
+
+    private void begin(Worker worker, FileScanner.Stat stat, byte[] path) throws IOException {
+        if (stat.type() == ManifestEntry.Type.DIRECTORY) {
+            queue.offer(new FolderInProgress(null, TreePath.TOP, stat, -1));
+            return;
+        }
+        if (stat.type() != ManifestEntry.Type.FILE) {
+            throw new JobFailed("Source " + source + " " + NO_DATA);
+        }
+        // A single file: a folder that is not written, of which only its entry is kept.
+        FolderInProgress holder = new FolderInProgress(null, TreePath.TOP, stat, -1);
+        byte[] name = RestoreFolderManager.last(path);
+        Optional<FileReadResult> content = worker.reader.read(holder, name, TOP, null);
+        content.ifPresent(c -> {
+            sourceBytes.add(c.size());
+            worker.file(holder, name, TOP, 0, c);
+        });
+        top = holder.entries.isEmpty() ? null : holder.entries.getFirst();
+        queue.end();
+    }
+
+    /** Gives a folder an entry. False when that is more than a plain one, and left out for lack of memory. */
+    private boolean add(FolderInProgress folder, ManifestEntry entry) {
+        long more = FolderHeapBudget.beyondPlain(entry);
+        if (more > 0) {
+            if (!memory.hasRoom(folder)) {
+                monitor.leaveOut(
+                        PathBytes.join(folder.path(), entry.name()), "skipped: " + NO_MEMORY);
+                return false;
+            }
+            memory.add(folder, more);
+        }
+        folder.add(entry);
+        return true;
+    }
+
+    private void count(FolderInProgress folder, byte[] name) {
+        fileCount.increment();
+        monitor.countFile();
+        counts.file(folder, name);
+    }
+
+    /** One of the threads that read the tree, with what it needs for itself. */
+    private final class Worker implements ReadWorkQueue.Worker {
+        private final FolderHandles open = new FolderHandles(sourceFolder, view);
+        private final PieceWriter.Lane lane;
+        private final PartPieces parts;
+        private final FileContentReader reader;
+        private final SmallFileBundler bundle = new SmallFileBundler();
+
+        Worker(PieceWriter writer) {
+            this.lane = writer.newLane();
+            this.parts = writer.parts();
+            this.reader = new FileContentReader(pass, open, lane, parts);
+        }
+
+        void close() {
+            open.close();
+        }
+
+        @Override
+        public void flush() {
+            lane.flush();
+        }
+
+        @Override
+        public void folder(FolderInProgress folder) throws IOException {
+            byte[] path = folder.path();
+            memory.begin(folder);
+            if (!folder.slice.isEmpty()) {
+                entries(folder, path, folder.slice);
+                return;
+            }
+            List<byte[]> found;
+            try {
+                found = scanner.list(open(path), path, name -> fits(folder, name));
+            } catch (NoSuchFileException e) {
+                if (folder.parent == null) {
+                    throw new JobFailed("Source " + source + " vanished during the backup");
+                }
+                monitor.warning(path, "vanished before it was read");
+                completed(folder.parent);
+                return;
+            } catch (FileSystemException | Posix.Failure e) {
+                if (folder.parent == null) {
+                    throw new JobFailed(
+                            "Source "
+                                    + source
+                                    + " cannot be read ("
+                                    + FileScanner.reason(e)
+                                    + "); nothing was backed up");
+                }
+                monitor.leaveOut(
+                        path, "cannot be read, kept as empty folder: " + FileScanner.reason(e));
+                found = List.of();
+            }
+            if (found.isEmpty() && sources.names(path)) {
+                counts.empty(path);
+                monitor.warning(path, "this source is an empty folder: is it not mounted?");
+            }
+            if (!found.isEmpty() && sources.wants(path)) {
+                view.entered(folder, path, monitor);
+            }
+            FolderInProgress above = folder.parent;
+            boolean mounted =
+                    folder.stat.mountRoot()
+                            || (above == null
+                                    ? sourceIsMounted
+                                    : above.stat.device() != folder.stat.device());
+            if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
+                monitor.warning(
+                        path,
+                        "a disk was mounted here at the last backup, and none is now: its files are not in this backup");
+            }
+            if (folder.parent != null
+                    && !sources.leadsTo(path)
+                    && found.stream().anyMatch(FileScanner::isCacheTag)
+                    && scanner.isCache(open(path))) {
+                monitor.info(path, "is marked as a cache by its CACHEDIR.TAG, and skipped");
+                excludedCount.add(found.size() - 1L);
+                found = found.stream().filter(FileScanner::isCacheTag).toList();
+            }
+            if (sources.wants(path)) {
+                found =
+                        ChunkStoreExclusion.withoutStore(
+                                pass, open, path, found, above == null || sources.leadsTo(path));
+            }
+            folder.bytes = LargeFolderSlicer.memory(found);
+            long held = entryBytes.addAndGet(folder.bytes);
+            if (found.size() > hook.folderNames() && held < mostEntryBytes / 4 * 3) {
+                LargeFolderSlicer.of(found, hook.folderNames())
+                        .reversed()
+                        .forEach(s -> queue.offer(folder.cut(s)));
+                found = List.of();
+            }
+            entries(folder, path, found);
+        }
+
+        private boolean fits(FolderInProgress folder, byte[] name) {
+            memory.add(folder, LargeFolderSlicer.NAME_BYTES + name.length);
+            return memory.hasRoom(folder);
+        }
+
+        private void entries(FolderInProgress folder, byte[] path, List<byte[]> found)
+                throws IOException {
+            Map<FileCache.Name, FileCache.Known> known =
+                    found.isEmpty() ? Map.of() : cache.folder(folder.cachePath());
+            folder.nodesBefore = lacking.isEmpty() ? known.get(FileCache.NODES) : null;
+            parts.begun(folder);
+            next.begun(folder);
+            int done = 0;
+            for (byte[] name : found) {
+                monitor.checkCancelled();
+                long bytes = ENTRY_BYTES;
+                if (!memory.admits(folder)
+                        || folder.bytes + bytes > mostEntryBytes
+                        || entryBytes.get() + bytes > mostEntryBytes
+                                && folder.bytes > mostEntryBytes / 4) {
+                    monitor.leaveOut(
+                            path,
+                            "%d of the %d files and folders in it are skipped: %s"
+                                    .formatted(found.size() - done, found.size(), NO_MEMORY));
+                    break;
+                }
+                memory.add(folder, bytes);
+                entryBytes.addAndGet(bytes);
+                folder.bytes += bytes;
+                entry(folder, path, name, known);
+                done++;
+            }
+            keepOrRead(bundle.end());
+            completed(folder);
+        }
+
+        private int open(FolderInProgress folder) throws IOException {
+            return open(folder.path());
+        }
+
+        private int open(byte[] path) throws IOException {
+            return FileScanner.open(open, path);
+        }
+
+        private void entry(
+                FolderInProgress folder,
+                byte[] path,
+                byte[] name,
+                Map<FileCache.Name, FileCache.Known> known)
+                throws IOException {
+            byte[] relative = PathBytes.join(path, name);
+            if (!sources.wants(relative) && !sources.leadsTo(relative)) {
+                return;
+            }
+            if (PartialFileCleanup.isOne(name)) {
+                monitor.warning(
+                        relative,
+                        "skipped: a restore into this folder was interrupted, or"
+                                + " is still running, and nearby files may be incomplete");
+                if (halfRestored.size() < MOST_HALF_RESTORED) {
+                    halfRestored.add(mounts.absolute(path));
+                }
+                return;
+            }
+            if (scanner.excludesAnything()
+                    && !sources.leadsTo(relative)
+                    && scanner.excluded(relative, () -> isFolder(path, name))) {
+                excludedCount.increment();
+                return;
+            }
+            try {
+                FileScanner.Stat stat =
+                        view.stat(relative, folder.stat, scanner.stat(open(path), name));
+                if (BtrfsSnapshotManager.isTheirFolder(name, stat)) {
+                    monitor.info(relative, "skipped: agents keep their snapshots here");
+                    return;
+                }
+                switch (stat.type()) {
+                    case DIRECTORY -> subfolder(folder, relative, name, stat);
+                    case FILE -> {
+                        if (scanner.isTooLarge(stat)) {
+                            monitor.info(relative, "skipped: it has " + stat.size() + " bytes");
+                            excludedCount.increment();
+                        } else {
+                            plainFile(folder, name, stat, known);
+                        }
+                    }
+                    case SOCKET -> monitor.info(relative, "a socket, skipped");
+                    case SYMLINK, FIFO, CHARACTER_DEVICE, BLOCK_DEVICE ->
+                            special(folder, name, stat);
+                }
+                if (stat.type() != ManifestEntry.Type.FILE
+                        && stat.type() != ManifestEntry.Type.DIRECTORY
+                        && sources.names(relative)) {
+                    counts.withoutData(relative);
+                    monitor.warning(
+                            relative,
+                            stat.type() == ManifestEntry.Type.SYMLINK
+                                    ? "this source is a symlink, and its target is not in this backup; name that as the source"
+                                    : "this source " + NO_DATA);
+                }
+            } catch (NoSuchFileException e) {
+                monitor.warning(relative, "vanished before it was read");
+            } catch (FileSystemException | Posix.Failure e) {
+                monitor.leaveOut(relative, "cannot be read, skipped: " + FileScanner.reason(e));
+            }
+        }
+
+        private boolean isFolder(byte[] path, byte[] name) {
+            try {
+                return scanner.stat(open(path), name).type() == ManifestEntry.Type.DIRECTORY;
+            } catch (IOException e) {
+                return false; // it is backed up, and what is wrong with it told then
+            }
+        }
+
+        private void subfolder(
+                FolderInProgress folder, byte[] relative, byte[] name, FileScanner.Stat stat)
+                throws IOException {
+            FolderInProgress below =
+                    new FolderInProgress(
+                            folder, folder.at.child(name), stat, counts.sourceOf(folder, name));
+            if (below.at.depth() > RestoreJob.MAX_DEPTH) {
+                monitor.leaveOut(
+                        relative,
+                        "skipped: it is more than "
+                                + RestoreJob.MAX_DEPTH
+                                + " folders deep, and could not be restored");
+                return;
+            }
+            String barrier =
+                    stat.device() == folder.stat.device() || sources.leadsTo(relative)
+                            ? ""
+                            : scanner.barrier(open(below));
+            folder.pending.incrementAndGet();
+            if (!barrier.isEmpty()) {
+                monitor.info(relative, barrier);
+                completed(below);
+                return;
+            }
+            queue.offer(below);
+        }
+
+        private void special(FolderInProgress folder, byte[] name, FileScanner.Stat stat)
+                throws IOException {
+            ManifestEntry.Type type = stat.type();
+            int at = open(folder);
+            byte[] target = type == ManifestEntry.Type.SYMLINK ? Posix.readlinkat(at, name) : TOP;
+            boolean device =
+                    type == ManifestEntry.Type.CHARACTER_DEVICE
+                            || type == ManifestEntry.Type.BLOCK_DEVICE;
+            ManifestEntry entry =
+                    ManifestEntry.special(
+                            name,
+                            type,
+                            attributes(folder, name, stat, 0, false),
+                            target,
+                            stat.links() > 1 ? inodes.of(stat).number : 0,
+                            device ? stat.special() : 0);
+            if (add(folder, entry)) {
+                count(folder, name);
+            }
+        }
+
+        private void plainFile(
+                FolderInProgress folder,
+                byte[] name,
+                FileScanner.Stat stat,
+                Map<FileCache.Name, FileCache.Known> known) {
+            FileCache.Known before = known.isEmpty() ? null : known.get(new FileCache.Name(name));
+            FileToRead file =
+                    new FileToRead(
+                            folder, name, stat, stat.links() > 1 ? inodes.of(stat) : null, before);
+            if (!SmallFileBundler.takes(stat)) {
+                keepOrRead(List.of(file));
+                return;
+            }
+            if (bundle.endsBefore(file)) {
+                keepOrRead(bundle.end());
+            }
+            bundle.add(file);
+        }
+
+        /** Takes one file, or a bundle: from the cache if none of its files has changed, come or gone. */
+        private void keepOrRead(List<FileToRead> files) {
+            List<FileCache.Known> unchanged = new ArrayList<>(files.size());
+            for (FileToRead file : files) {
+                FileCache.Known before = file.before();
+                if (before != null && spec.incremental() && isUnchanged(file.stat(), before)) {
+                    unchanged.add(before);
+                    unchangedCount.increment();
+                    monitor.countUnchanged();
+                }
+            }
+            if (files.isEmpty()) {
+                return;
+            }
+            if (unchanged.size() < files.size() || !SmallFileBundler.isWhole(unchanged)) {
+                files.getFirst().folder().pending.addAndGet(files.size());
+                queue.offer(files);
+                return;
+            }
+            for (int i = 0; i < files.size(); i++) {
+                FileToRead file = files.get(i);
+                FileReadResult content = FileReadResult.of(file.stat(), unchanged.get(i));
+                HardLinkedFile inode = file.inode();
+                if (inode == null || inode.offer(content)) {
+                    sourceBytes.add(content.size());
+                }
+                file(file, content);
+            }
+        }
+
+        private boolean isUnchanged(FileScanner.Stat now, FileCache.Known before) {
+
+            return before.same(now.size(), now.mtimeNanos(), now.ctimeNanos(), now.inode())
+                    && (lacking.isEmpty() || isHeld(before));
+        }
+
+        private boolean isHeld(FileCache.Known file) {
+            return file.content().stream().noneMatch(c -> lacking.contains(c.reference().id()));
+        }
+
+        @Override
+        public void unread(List<FileToRead> files) throws IOException {
+            if (files.size() == 1) {
+                unread(files.getFirst());
+                return;
+            }
+            List<Optional<FileReadResult>> read = reader.read(files);
+            for (int i = 0; i < files.size(); i++) {
+                read.get(i).ifPresent(content -> sourceBytes.add(content.size()));
+                known(files.get(i), read.get(i).orElse(null));
+            }
+        }
+
+        private void unread(FileToRead task) throws IOException {
+            HardLinkedFile inode = task.inode();
+            FileReadResult content = null;
+            if (inode != null) {
+                boolean[] waits = {false};
+                content = inode.claim(task, () -> waits[0] = true);
+                if (waits[0]) {
+                    return;
+                }
+            }
+            if (content == null) {
+                content =
+                        reader.read(task.folder(), task.name(), task.path(), task.before())
+                                .orElse(null);
+                if (content != null && (inode == null || inode.offer(content))) {
+                    sourceBytes.add(content.size());
+                }
+            }
+            known(task, content);
+            if (inode != null) {
+                for (FileToRead other : inode.release()) {
+                    if (content != null) {
+                        known(other, content);
+                    } else {
+                        queue.offer(List.of(other)); // perhaps only this name of it vanished
+                    }
+                }
+            }
+        }
+
+        private void known(FileToRead task, @Nullable FileReadResult content) throws IOException {
+            if (content != null) {
+                file(task, content);
+                parts.entered(content.chunks());
+            }
+            completed(task.folder());
+        }
+
+        private void file(FileToRead file, FileReadResult content) {
+            HardLinkedFile inode = file.inode();
+            if (inode != null) {
+                inodes.weigh(
+                        inode,
+                        FolderHeapBudget.ofContent(
+                                content.chunks().size(), content.holes().size()));
+            }
+            file(
+                    file.folder(),
+                    file.name(),
+                    file.name(),
+                    inode == null ? 0 : inode.number,
+                    content);
+        }
+
+        /**
+         * Adds a file's entry; extended attributes are read now.
+         *
+         * @param name in the folder
+         * @param entry name in the piece
+         */
+        void file(
+                FolderInProgress folder,
+                byte[] name,
+                byte[] entry,
+                int inode,
+                FileReadResult content) {
+            FileScanner.Stat stat = content.stat();
+            ManifestEntry file =
+                    ManifestEntry.file(
+                                    entry,
+                                    attributes(folder, name, stat, content.flags(), content.bare()),
+                                    content.size(),
+                                    inode,
+                                    content.holes(),
+                                    content.references(),
+                                    content.place().offset())
+                            .withDigest(content.digest());
+            if (!add(folder, file)) {
+                return;
+            }
+            count(folder, name);
+            if (content.cacheable()) {
+                folder.remember(content.known(name, seesAllAttributes));
+            }
+        }
+
+        /** All that is kept of a file besides its content; extended attributes are read now, unless it is bare. */
+        private FileAttributes attributes(
+                FolderInProgress folder,
+                byte[] name,
+                FileScanner.Stat stat,
+                int flags,
+                boolean bare) {
+            SortedMap<String, byte[]> xattrs = Collections.emptySortedMap();
+            int at = sourceFolder;
+            try {
+                at = open(folder);
+                xattrs = bare ? xattrs : scanner.xattrs(at, name);
+            } catch (IOException e) {
+                monitor.warning(
+                        PathBytes.join(folder.path(), name),
+                        "extended attributes cannot be read, skipped: " + e.getMessage());
+            }
+            return scanner.attributes(at, name, stat, flags, xattrs);
+        }
+
+        /** One entry of the folder is known; when it was the last, so is the folder. */
+        private void completed(FolderInProgress folder) throws IOException {
+            FolderInProgress at = folder;
+            while (at != null && at.pending.decrementAndGet() == 0) {
+                write(at);
+                entryBytes.addAndGet(-at.bytes);
+                memory.end(at);
+                at = at.parent;
+            }
+        }
+
+        /** Writes a folder's node, and enters it in the parent. */
+        private void write(FolderInProgress folder) throws IOException {
+            List<ManifestEntry> entries = new ArrayList<>(folder.entriesSoFar());
+            entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
+            Reference node = folder.node(lane, entries);
+            parts.finished(folder, node, entries);
+            next.finished(folder, folder.knownSoFar());
+            FolderInProgress above = folder.parent;
+            if (above == null) {
+                top = entryOf(folder, node);
+                queue.end();
+            } else if (folder.slice.isEmpty()) {
+                var _ = add(above, entryOf(folder, node));
+            } else if (!entries.isEmpty()) {
+                above.add(
+                        new ManifestWriter.Slice(node, entries.size(), entries.getFirst().name()));
+            }
+        }
+
+        private ManifestEntry entryOf(FolderInProgress folder, Reference node) {
+            byte[] name = folder.at.name();
+            FolderInProgress above = folder.parent;
+            byte[] path = folder.path();
+            int flags = 0;
+            boolean bare = false;
+            try {
+                int fd = open(path);
+                flags = Posix.flags(fd, path);
+                bare = Posix.flistxattr(fd, path).isEmpty();
+            } catch (IOException e) {
+                // It may not be read, or it vanished, which was told.
+            }
+            FileAttributes attributes =
+                    above == null || view.isJoint(path)
+                            ? attributes(folder, TOP, folder.stat, flags, bare)
+                            : attributes(above, name, folder.stat, flags, bare);
+            return ManifestEntry.directory(name, attributes, node);
+        }
+    }
+}

@@ -1,0 +1,259 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.common.DurableFile;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates and removes the snapshots of one agent's jobs. Thread-safe.
+ *
+ * <p>A snapshot is kept in the folder {@value #FOLDER} at the mount point of its file system, and has its job's id in its name.
+ * Before the agent creates one, it writes the mount point into a file, so that it can remove the snapshot after it was killed.
+ *
+ * <p>The mount point may belong to a user, who can rename the folder, or put something else in its place. So the agent creates and
+ * removes snapshots only in an open folder that it has found to be its own and closed to all others, and removes only those with
+ * the job's id.
+ */
+final class BtrfsSnapshotManager {
+    static final String FOLDER = ".holdfast-snapshots";
+
+    private static final Logger log = LoggerFactory.getLogger(BtrfsSnapshotManager.class);
+    private static final byte[] FOLDER_NAME = RestoreFolderManager.utf8(FOLDER);
+    private static final int OPEN_FOLDER = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
+
+    private final Path notes;
+    private final Set<String> running = new HashSet<>();
+
+    /** @param notes a folder of the agent; it is made when it is needed */
+    BtrfsSnapshotManager(Path notes) {
+        this.notes = notes;
+    }
+
+    /** Whether this is the folder of snapshots, which no backup takes. A user cannot make one to hide files. */
+    static boolean isTheirFolder(byte[] name, FileScanner.Stat stat) {
+        return Arrays.equals(name, FOLDER_NAME) && isClosed(stat);
+    }
+
+    private static boolean isClosed(FileScanner.Stat folder) {
+        return (folder.mode() & (Posix.S_IFMT | 077)) == Posix.S_IFDIR
+                && (folder.uid() == 0 || folder.uid() == Posix.user());
+    }
+
+    /**
+     * Takes a read-only snapshot, which stays until {@link #remove}.
+     *
+     * @param subvolume its open top folder
+     * @param mount the mount point of its file system
+     * @return the open top folder of the snapshot, which the caller closes
+     */
+    synchronized int take(UUID job, int subvolume, Path mount) throws IOException {
+        if (!BtrfsIoctls.mayRemove(subvolume)) {
+            throw new IOException(
+                    "this agent lacks the capability CAP_SYS_ADMIN. Run it as root, and keep that"
+                            + " capability in CapabilityBoundingSet of its systemd unit");
+        }
+        running.add(job.toString());
+        note(notes.resolve(job.toString()), mount);
+        byte[] name = RestoreFolderManager.utf8(job + "." + UUID.randomUUID());
+        int folder = -1;
+        try {
+            folder = folder(mount);
+            BtrfsIoctls.snapshot(subvolume, folder, name);
+            return Posix.openat(folder, name, OPEN_FOLDER, 0);
+        } catch (Posix.Failure e) {
+            throw new IOException(explain(e, mount), e);
+        } finally {
+            Posix.close(folder);
+        }
+    }
+
+    private static String explain(Posix.Failure e, Path mount) {
+        return switch (e.errno()) {
+            case BtrfsIoctls.EROFS ->
+                    mount
+                            + " is read-only for this agent. Mount it for writing, or name it in"
+                            + " ReadWritePaths of the agent's systemd unit";
+            case Posix.EPERM, Posix.EACCES ->
+                    "this agent may not make one in "
+                            + mount.resolve(FOLDER)
+                            + ". It needs the capabilities CAP_FOWNER and CAP_DAC_OVERRIDE";
+            case BtrfsIoctls.ETXTBSY ->
+                    "its subvolume has an active swap file. Give that a subvolume of its own";
+            default -> "btrfs at " + mount + " answers: " + e.reason();
+        };
+    }
+
+    private static int folder(Path mount) throws IOException {
+        int top = Posix.openat(Posix.AT_FDCWD, PathBytes.of(mount), OPEN_FOLDER, 0);
+        try {
+            try {
+                Posix.mkdirat(top, FOLDER_NAME, 0700);
+            } catch (Posix.Failure e) {
+                if (e.errno() != Posix.EEXIST) {
+                    throw e;
+                }
+            }
+            int folder = openClosed(top, FOLDER_NAME);
+            if (folder < 0) {
+                throw new IOException(
+                        mount.resolve(FOLDER)
+                                + " is not a folder that root alone can reach. Move it away");
+            }
+            return folder;
+        } finally {
+            Posix.close(top);
+        }
+    }
+
+    /** Opens a folder that no user can enter; -1 when something else has that name, or nothing. */
+    private static int openClosed(int in, byte[] name) throws Posix.Failure {
+        try {
+            if (!isClosed(Posix.stat(in, name))) {
+                return -1;
+            }
+            int folder = Posix.openat(in, name, OPEN_FOLDER, 0);
+            FileScanner.Stat opened = Posix.fstat(folder, name);
+            if (isClosed(opened) && opened.device() == Posix.fstat(in, name).device()) {
+                return folder;
+            }
+            Posix.close(folder);
+        } catch (Posix.Failure e) {
+            if (!e.isGone()) {
+                throw e;
+            }
+        }
+        return -1;
+    }
+
+    private void note(Path note, Path mount) throws IOException {
+        Set<Path> mounts = noted(note);
+        if (mounts.add(mount)) {
+            ByteArrayOutputStream text = new ByteArrayOutputStream();
+            for (Path each : mounts) {
+                text.writeBytes(PathBytes.of(each));
+                text.write(0);
+            }
+            Files.createDirectories(notes);
+            DurableFile.syncParent(notes);
+            DurableFile.write(note, text.toByteArray());
+        }
+    }
+
+    private static Set<Path> noted(Path note) throws IOException {
+        Set<Path> mounts = new LinkedHashSet<>();
+        if (Files.exists(note)) {
+            for (String mount : Files.readString(note, StandardCharsets.ISO_8859_1).split("\0")) {
+                if (mount.startsWith("/")) {
+                    mounts.add(PathBytes.path(mount.getBytes(StandardCharsets.ISO_8859_1)));
+                }
+            }
+        }
+        return mounts;
+    }
+
+    /** Removes the snapshots of a job, if it has any. @throws IOException when some stay, until {@link #removeLeftovers} */
+    synchronized void remove(UUID job) throws IOException {
+        if (running.remove(job.toString())) {
+            remove(job.toString());
+        }
+    }
+
+    /** Removes the snapshots of all jobs that run no more. What stays is named in the agent's log. */
+    synchronized void removeLeftovers() throws IOException {
+        if (!Files.isDirectory(notes)) {
+            return;
+        }
+        List<String> jobs;
+        try (Stream<Path> all = Files.list(notes)) {
+            jobs = all.map(note -> note.getFileName().toString()).toList();
+        }
+        for (String job : jobs) {
+            try {
+                if (job.matches("[0-9a-f-]{36}") && !running.contains(job)) {
+                    remove(job);
+                    log.info("the snapshots that job {} had left are removed", job);
+                }
+            } catch (IOException e) {
+                log.warn("job {}: {}", job, e.getMessage());
+            }
+        }
+    }
+
+    private void remove(String job) throws IOException {
+        Path note = notes.resolve(job);
+        MountTable table = MountTable.read();
+        List<String> problems = new ArrayList<>();
+        for (Path mount : noted(note)) {
+            if (!table.pointOf(mount).equals(mount) || !table.typeOf(mount).equals("btrfs")) {
+                problems.add(mount + " (it is not mounted)");
+                continue;
+            }
+            try {
+                removeAt(mount, job);
+            } catch (Posix.Failure e) {
+                problems.add(mount + " (" + e.reason() + ")");
+            }
+        }
+        if (!problems.isEmpty()) {
+            throw new IOException(
+                    "a snapshot may be left in "
+                            + FOLDER
+                            + " of "
+                            + String.join(", ", problems)
+                            + ". The agent tries again when it starts, and before each snapshot,"
+                            + " as long as it has the file "
+                            + note);
+        }
+        Files.deleteIfExists(note);
+    }
+
+    /** Looks into every closed folder there: who renames the folder of snapshots cannot move it to another parent. */
+    private static void removeAt(Path mount, String job) throws Posix.Failure {
+        byte[] path = PathBytes.of(mount);
+        int top = Posix.openat(Posix.AT_FDCWD, path, OPEN_FOLDER, 0);
+        try {
+            if (removeIn(top, FOLDER_NAME, job) == 0) {
+                for (byte[] name : Posix.list(top, path)) {
+                    removeIn(top, name, job);
+                }
+            }
+            // Else a crash could bring them back, when their note is gone.
+            Posix.syncfs(top, path);
+        } finally {
+            Posix.close(top);
+        }
+    }
+
+    /** Answers how many were there. */
+    private static int removeIn(int top, byte[] folderName, String job) throws Posix.Failure {
+        int folder = openClosed(top, folderName);
+        if (folder < 0) {
+            return 0;
+        }
+        try {
+            int removed = 0;
+            for (byte[] name : Posix.list(folder, folderName)) {
+                if (new String(name, StandardCharsets.ISO_8859_1).startsWith(job + ".")) {
+                    BtrfsIoctls.remove(folder, name);
+                    removed++;
+                }
+            }
+            return removed;
+        } finally {
+            Posix.close(folder);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package io.holdfast.storage.client;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.MethodDescriptor;
+import io.holdfast.agent.proto.v1.PutRequest;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A parsed {@code PutRequest} whose frames are contiguous in a pooled buffer, copied once from the socket. Call {@link #recycle}
+ * after storing it. Fields may arrive in any order.
+ */
+public final class ParsedPutRequest {
+    /** Frames in one request. */
+    static final int MAX_FRAMES = 4096;
+
+    /** Of the context, and of the session. Protobuf keeps unknown fields at many times their size. */
+    private static final int MAX_HEAD_BYTES = 1024;
+
+    /** Fields that are no frames. Each costs its reader far more than the two bytes that it may have. */
+    private static final int MAX_OTHERS = 16;
+
+    private static final int FIELD_CONTEXT = 1;
+    private static final int FIELD_SESSION = 2;
+    private static final int FIELD_SEQUENCE = 3;
+    private static final int FIELD_FRAME = 4;
+
+    public final @Nullable RequestContext context;
+    public final ByteString session;
+
+    /** Number of the first frame. */
+    public final long sequence;
+
+    public final byte[] buffer;
+    public final String malformed;
+    private final int[] ends;
+    private final int count;
+    private final BufferPool pool;
+
+    private ParsedPutRequest(
+            @Nullable RequestContext context,
+            ByteString session,
+            long sequence,
+            byte[] buffer,
+            int[] ends,
+            int count,
+            String malformed,
+            BufferPool pool) {
+        this.context = context;
+        this.session = session;
+        this.sequence = sequence;
+        this.buffer = buffer;
+        this.ends = ends;
+        this.count = count;
+        this.malformed = malformed;
+        this.pool = pool;
+    }
+
+    /** How many. */
+    public int count() {
+        return count;
+    }
+
+    /** Where frame {@code i} begins in {@link #buffer}. */
+    public int offset(int i) {
+        return i == 0 ? 0 : ends[i - 1];
+    }
+
+    /** Bytes of frame {@code i}. */
+    public int length(int i) {
+        return ends[i] - offset(i);
+    }
+
+    /** Gives the buffer back; the frames must not be used any more. */
+    public void recycle() {
+        pool.give(buffer);
+    }
+
+    /** Reads requests into buffers of {@code pool}; what is malformed says so in the value. */
+    public static MethodDescriptor.Marshaller<ParsedPutRequest> marshaller(BufferPool pool) {
+        return new MethodDescriptor.Marshaller<>() {
+            @Override
+            public InputStream stream(ParsedPutRequest value) {
+                PutRequest.Builder request =
+                        PutRequest.newBuilder()
+                                .setSession(value.session)
+                                .setSequence(value.sequence);
+                for (int i = 0; i < value.count; i++) {
+                    request.addFrames(
+                            UnsafeByteOperations.unsafeWrap(
+                                    value.buffer, value.offset(i), value.length(i)));
+                }
+                if (value.context != null) {
+                    request.setContext(value.context);
+                }
+                return new ByteArrayInputStream(request.build().toByteArray());
+            }
+
+            @Override
+            public ParsedPutRequest parse(InputStream stream) {
+                return new Reader(pool).read(stream);
+            }
+        };
+    }
+
+    /** What has been read of a request so far. */
+    private static final class Reader {
+        private final BufferPool pool;
+        private @Nullable RequestContext context;
+        private ByteString session = ByteString.EMPTY;
+        private long sequence;
+        private byte[] buffer = BufferPool.EMPTY;
+        private int[] ends = new int[1];
+        private int count;
+        private int others;
+
+        Reader(BufferPool pool) {
+            this.pool = pool;
+        }
+
+        ParsedPutRequest read(InputStream stream) {
+            try {
+                for (int tag = ProtoStreamReader.tag(stream);
+                        tag != 0;
+                        tag = ProtoStreamReader.tag(stream)) {
+                    field(tag >>> 3, tag & 7, stream);
+                }
+                return frames("");
+            } catch (IOException e) {
+                count = 0;
+                return frames(String.valueOf(e.getMessage()));
+            }
+        }
+
+        private ParsedPutRequest frames(String malformed) {
+            return new ParsedPutRequest(
+                    context, session, sequence, buffer, ends, count, malformed, pool);
+        }
+
+        private void field(int field, int type, InputStream stream) throws IOException {
+            if (field == FIELD_FRAME && type == ProtoStreamReader.BYTES) {
+                frame(stream);
+            } else if (++others > MAX_OTHERS) {
+                throw new IOException("more than " + MAX_OTHERS + " fields beside the frames");
+            } else if (field == FIELD_CONTEXT && type == ProtoStreamReader.BYTES) {
+                context = RequestContext.parseFrom(ProtoStreamReader.bytes(stream, MAX_HEAD_BYTES));
+            } else if (field == FIELD_SESSION && type == ProtoStreamReader.BYTES) {
+                session =
+                        UnsafeByteOperations.unsafeWrap(
+                                ProtoStreamReader.bytes(stream, MAX_HEAD_BYTES));
+            } else if (field == FIELD_SEQUENCE && type == ProtoStreamReader.VARINT) {
+                sequence = ProtoStreamReader.varint(stream);
+            } else {
+                ProtoStreamReader.skip(stream, type);
+            }
+        }
+
+        private void frame(InputStream stream) throws IOException {
+            int length = ProtoStreamReader.length(stream);
+            int from = count == 0 ? 0 : ends[count - 1];
+            if (count == MAX_FRAMES) {
+                throw new IOException("more than " + MAX_FRAMES + " frames in one request");
+            }
+            if (count == ends.length) {
+                ends = Arrays.copyOf(ends, Math.min(MAX_FRAMES, 4 * count));
+            }
+            // gRPC hands over a message when all of it has come.
+            int available = stream.available();
+            if (length > available) {
+                throw new EOFException("frame of " + length + " bytes is cut off");
+            }
+            reserve(from, length, available);
+            if (stream.readNBytes(buffer, from, length) != length) {
+                throw new EOFException("frame of " + length + " bytes is cut off");
+            }
+            ends[count++] = from + length;
+        }
+
+        /** Room for this frame, and for those that the stream says are behind it. */
+        private void reserve(int used, int length, int available) throws IOException {
+            int needed = used + length;
+            if (needed < 0 || needed > WireCodec.MAX_MESSAGE_BYTES) {
+                throw new IOException("frames of more than a message's bytes");
+            }
+            if (buffer.length < needed) {
+                byte[] larger =
+                        pool.take(
+                                Math.min(
+                                        WireCodec.MAX_MESSAGE_BYTES,
+                                        Math.max(needed, used + available)));
+                System.arraycopy(buffer, 0, larger, 0, used);
+                pool.give(buffer);
+                buffer = larger;
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.holdfast.transport.pki;
+
+import com.google.protobuf.ByteString;
+import java.io.ByteArrayInputStream;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Parses the certificate chains that messages carry. */
+public final class CertificateChainParser {
+
+    /** Most bytes of an answer: a parsed certificate may take a hundred times its size. */
+    public static final int MAX_ANSWER = 64 << 10;
+
+    private static final int MAX_CHAIN = 4;
+    private static final int MAX_CERTIFICATE = 16 << 10;
+
+    private CertificateChainParser() {}
+
+    /** Certificates of their DER. @throws CertificateException also for more or larger ones than there are */
+    public static List<X509Certificate> read(List<ByteString> chain) throws CertificateException {
+        if (chain.size() > MAX_CHAIN || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE)) {
+            throw new CertificateException(
+                    "Refused a chain of "
+                            + chain.size()
+                            + " certificates: expected at most "
+                            + MAX_CHAIN
+                            + ", each of at most "
+                            + MAX_CERTIFICATE
+                            + " bytes");
+        }
+        List<X509Certificate> certificates = new ArrayList<>();
+        for (ByteString der : chain) {
+            certificates.add(
+                    (X509Certificate)
+                            CertificateFactory.getInstance("X.509")
+                                    .generateCertificate(
+                                            new ByteArrayInputStream(der.toByteArray())));
+        }
+        return List.copyOf(certificates);
+    }
+}

@@ -1,0 +1,65 @@
+package io.holdfast.transport.tls;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+
+/** Limits the bytes of one TLS handshake, and charges its CPU time to the peer's address. For one connection. */
+public final class HandshakeCostLimiter {
+    /** Several times the size of an honest handshake. */
+    private static final int MAX_BYTES = 32 << 10;
+
+    /** A read counts as at least this many bytes. */
+    private static final int MIN_READ_BYTES = 128;
+
+    /**
+     * Twice what a dialled agent needs. It names the issuers that it trusts, and parsing a name can take memory by the square
+     * of its length. A caller has no such hard limit, since its first calls may arrive with the end of its handshake.
+     */
+    private static final int MAX_DIALLED_BYTES = 8 << 10;
+
+    private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
+    private final ConnectionLimiter.@Nullable Connection accepted;
+    private long counted;
+
+    /** @param accepted null for a connection that this process has dialled to an agent */
+    public HandshakeCostLimiter(ConnectionLimiter.@Nullable Connection accepted) {
+        this.accepted = accepted;
+    }
+
+    /** Restricts a JDK server engine to cheap key exchanges. The peer chooses, and others take up to a hundred times as long. */
+    public static void keepCheap(SSLEngine engine) {
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setNamedGroups(new String[] {"x25519", "secp256r1"});
+        engine.setSSLParameters(parameters);
+    }
+
+    /**
+     * Meters one read.
+     *
+     * @param tls hands the bytes to TLS, in this thread
+     * @return false when the peer is over a limit, and {@code tls} was not run
+     */
+    public boolean read(int bytes, Runnable tls) {
+        if (accepted == null
+                ? counted + bytes > MAX_DIALLED_BYTES
+                : counted > MAX_BYTES || !accepted.mayRead()) {
+            return false;
+        }
+        counted += Math.max(bytes, MIN_READ_BYTES);
+        long began = THREADS.getCurrentThreadCpuTime();
+        tls.run();
+        if (accepted != null) {
+            accepted.chargeCpu(THREADS.getCurrentThreadCpuTime() - began);
+        }
+        return true;
+    }
+
+    /** Whether the peer needs no more metering after its handshake. A rejected one does. */
+    boolean isDone() {
+        return accepted == null || accepted.isAuthenticated();
+    }
+}

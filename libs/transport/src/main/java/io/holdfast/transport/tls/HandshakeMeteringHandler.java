@@ -1,0 +1,69 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Meters a connection's handshake, and calls back at its end before anything else of the peer is read. Install it first in the
+ * pipeline before bytes arrive; the TLS handler may come later.
+ */
+final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
+    private final Function<SSLSession, @Nullable ChannelHandler> shaken;
+    private final HandshakeCostLimiter handshake;
+    private boolean begun;
+    private boolean finished;
+
+    /** @param shaken answers what is to stand behind TLS from now on, or null */
+    HandshakeMeteringHandler(
+            HandshakeCostLimiter handshake, Function<SSLSession, @Nullable ChannelHandler> shaken) {
+        this.handshake = handshake;
+        this.shaken = shaken;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object bytes) {
+        if (!begun) {
+            begun = true;
+            begin(context);
+        }
+        int more = ((ByteBuf) bytes).readableBytes();
+        if (!handshake.read(more, () -> context.fireChannelRead(bytes))) {
+            ((ByteBuf) bytes).release();
+            // A rejected peer is cut on a timer, so that it can still read why.
+            if (!finished) {
+                var _ = context.close();
+            }
+        }
+    }
+
+    private void begin(ChannelHandlerContext context) {
+        ChannelPipeline pipeline = context.pipeline();
+        SslHandler tls = pipeline.get(SslHandler.class);
+        if (!tls.engine().getUseClientMode() && !OpenSsl.isAvailable()) {
+            HandshakeCostLimiter.keepCheap(tls.engine());
+        }
+        var _ =
+                tls.handshakeFuture()
+                        .addListener(done -> {
+                            if (done.isSuccess()) {
+                                finished = true;
+                                ChannelHandler next = shaken.apply(tls.engine().getSession());
+                                if (handshake.isDone()) {
+                                    pipeline.remove(this);
+                                }
+                                if (next != null) {
+                                    pipeline.addAfter(
+                                            pipeline.context(SslHandler.class).name(), null, next);
+                                }
+                            }
+                        });
+    }
+}

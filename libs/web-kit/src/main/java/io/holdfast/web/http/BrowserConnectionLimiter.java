@@ -1,0 +1,101 @@
+package io.holdfast.web.http;
+
+import io.holdfast.transport.tls.ConnectionLimiter;
+import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
+import io.micronaut.http.server.netty.NettyServerCustomizer;
+import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.ReferenceCountUtil;
+
+/**
+ * Limits the connections of a port that needs no client certificate. For its {@link ConnectionLimiter}, a connection has
+ * authenticated once it has shown a session; until then it gets {@value #OF_STRANGER} answers, so that the limit on handshakes
+ * also limits anonymous requests. A connection carries one request at a time and has a {@link RequestDeadlineHandler}; {@link
+ * RequestHeaderLimiter} and {@link TlsRecordLimiter} limit its memory and CPU time. Thread-safe.
+ */
+public final class BrowserConnectionLimiter implements NettyServerCustomizer {
+    static final int OF_STRANGER = 16;
+
+    /** Fewer than at other ports, since each may hold a request in the heap. */
+    private static final int MAX_PENDING = 256;
+
+    private final HandshakeMemoryLimiter sent = new HandshakeMemoryLimiter();
+
+    /** A connection has shown a session, so no flood can evict it any more. */
+    public static void welcome(Channel channel, String who) {
+        HttpConnectionLimiter.authenticate(channel, who);
+    }
+
+    @Override
+    public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
+        return HttpConnectionLimiter.customizer(this, channel, role, MAX_PENDING, this::bound);
+    }
+
+    private void bound(Channel channel) {
+        String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
+        sent.bound(channel.pipeline());
+        channel.pipeline()
+                .addAfter(codec, null, new RequestDeadlineHandler())
+                .addAfter(codec, null, new OneAtATime());
+        RequestHeaderLimiter.bound(channel.pipeline());
+        TlsRecordLimiter.bound(channel);
+    }
+
+    /** Cuts whoever asks before the last answer has begun, or sends what would have to be unpacked. */
+    private static final class OneAtATime extends ChannelDuplexHandler {
+        private boolean asked;
+        private int answers;
+        private boolean last;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            if (message instanceof HttpRequest request) {
+                if (asked
+                        || last
+                        || request.decoderResult().isFailure()
+                        || request.headers().contains(HttpHeaderNames.CONTENT_ENCODING)
+                        || request.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
+                    HttpConnectionLimiter.cut(context.channel());
+                }
+                asked = true;
+            }
+            if (context.channel().isOpen()) {
+                context.fireChannelRead(message);
+            } else {
+                ReferenceCountUtil.release(message);
+            }
+        }
+
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            if (message instanceof HttpResponse response) {
+                asked = false;
+                if (!HttpConnectionLimiter.of(context.channel()).isAuthenticated()
+                        && ++answers >= OF_STRANGER) {
+                    response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+                    last = true;
+                }
+            }
+            if (last && message instanceof LastHttpContent) {
+                context.write(message, promise.unvoid()).addListener(ChannelFutureListener.CLOSE);
+            } else {
+                var _ = context.write(message, promise);
+            }
+        }
+
+        /** Strangers write nothing into the log; nor does a browser that does not trust the certificate yet. */
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            HttpConnectionLimiter.cut(context.channel());
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.holdfast.web.http;
+
+import io.holdfast.transport.tls.HandshakeCostLimiter;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.ssl.SslHandler;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits the bytes that a server's unauthenticated peers hand to the JDK's TLS, where a parsed hello takes up to 35 times its size.
+ * Once they total {@value #OF_ALL} bytes, any peer that sends more than a normal handshake is disconnected before parsing. Closing
+ * older connections would not help, since their memory is freed only after pending input is read. Thread-safe.
+ */
+public final class HandshakeMemoryLimiter {
+    private static final int USUAL = 6 << 10;
+    private static final int OF_ALL = 1 << 20;
+
+    private final AtomicLong all = new AtomicLong();
+
+    /** Stands before the TLS of a connection until its handshake is over. */
+    public void bound(ChannelPipeline pipeline) {
+        SslHandler tls = pipeline.get(SslHandler.class);
+        HandshakeCostLimiter.keepCheap(tls.engine());
+        ChannelHandler counter =
+                counter(new HandshakeCostLimiter(HttpConnectionLimiter.of(pipeline.channel())));
+        pipeline.addFirst(counter);
+        tls.handshakeFuture()
+                .addListener(shaken -> {
+                    if (shaken.isSuccess()) {
+                        pipeline.remove(counter);
+                    }
+                });
+    }
+
+    /** What it has let through counts until it is removed. */
+    private ChannelHandler counter(HandshakeCostLimiter handshake) {
+        return new ChannelInboundHandlerAdapter() {
+            private long own;
+
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                ByteBuf read = (ByteBuf) message;
+                own += read.readableBytes();
+                if ((all.addAndGet(read.readableBytes()) > OF_ALL && own > USUAL)
+                        || !handshake.read(
+                                read.readableBytes(), () -> context.fireChannelRead(read))) {
+                    read.release();
+                    var _ = context.close();
+                }
+            }
+
+            @Override
+            public void handlerRemoved(ChannelHandlerContext context) {
+                all.addAndGet(-own);
+            }
+        };
+    }
+}

@@ -1,0 +1,91 @@
+package io.holdfast.web.http;
+
+import io.holdfast.transport.tls.ConnectionLimiter;
+import io.micronaut.http.server.netty.NettyServerCustomizer;
+import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.AttributeKey;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Applies a {@link ConnectionLimiter} to the Netty channels of an HTTP port. */
+public final class HttpConnectionLimiter {
+    public static final int MAX_OF_PEER = 100;
+
+    /** Set on every accepted channel. */
+    public static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
+            AttributeKey.valueOf("holdfast.connection");
+
+    private HttpConnectionLimiter() {}
+
+    /** Puts an {@link Acceptor} before a listener, and has each connection bounded once its pipeline stands. */
+    public static NettyServerCustomizer customizer(
+            NettyServerCustomizer all,
+            Channel channel,
+            ChannelRole role,
+            int maxPending,
+            Consumer<Channel> bound) {
+        if (role == ChannelRole.LISTENER) {
+            channel.pipeline().addFirst(new Acceptor(maxPending));
+        }
+        return role != ChannelRole.CONNECTION
+                ? all
+                : new NettyServerCustomizer() {
+                    @Override
+                    public void onInitialPipelineBuilt() {
+                        bound.accept(channel);
+                    }
+                };
+    }
+
+    /** Asks the port's {@link ConnectionLimiter} about each new connection, before its pipeline is built. */
+    public static final class Acceptor extends ChannelInboundHandlerAdapter {
+        private final int maxPending;
+        private @Nullable ConnectionLimiter limiter;
+
+        public Acceptor(int maxPending) {
+            this.maxPending = maxPending;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            if (limiter == null) {
+                ConnectionLimiter made =
+                        ConnectionLimiter.of(context.channel().localAddress(), maxPending);
+                var _ = context.channel().closeFuture().addListener(_ -> made.close());
+                limiter = made;
+            }
+            Channel channel = (Channel) accepted;
+            ConnectionLimiter.Connection connection =
+                    limiter.accept(
+                            channel.remoteAddress(),
+                            () -> channel.eventLoop().execute(() -> cut(channel)));
+            if (connection == null) {
+                channel.unsafe().closeForcibly();
+                return;
+            }
+            channel.attr(CONNECTION).set(connection);
+            var _ = channel.closeFuture().addListener(_ -> connection.release());
+            context.fireChannelRead(channel);
+        }
+    }
+
+    public static ConnectionLimiter.Connection of(Channel channel) {
+        return channel.attr(CONNECTION).get();
+    }
+
+    /** The peer has shown a session or an invitation. Cuts the connection if that peer has too many. */
+    public static void authenticate(Channel channel, String who) {
+        if (!of(channel).authenticate(who, MAX_OF_PEER)) {
+            cut(channel);
+        }
+    }
+
+    /** At once: {@code channel.close()} asks TLS, which waits for a peer that says nothing. */
+    public static void cut(Channel channel) {
+        ChannelHandlerContext first = channel.pipeline().firstContext();
+        var _ = first == null ? channel.close() : first.close();
+    }
+}

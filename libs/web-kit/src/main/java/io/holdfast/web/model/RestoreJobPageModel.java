@@ -1,0 +1,155 @@
+package io.holdfast.web.model;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.JobView;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.web.page.PageFormat;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The model of the last restore steps: the dry run to review, or the restore itself. Pure.
+ *
+ * @param next id for the restore after a dry run: a form that is sent twice starts one
+ * @param needsPassphrase whether that needs a grant which this node does not hold
+ * @param expectedBytes what the dry run of this restore has counted; 0 when unknown
+ */
+public record RestoreJobPageModel(
+        JobView job,
+        RestorePlan plan,
+        UUID next,
+        boolean needsPassphrase,
+        long expectedBytes,
+        @Nullable ApiException error) {
+    /** Rows on one page of any step of a restore. */
+    public static final int ROWS = 50;
+
+    private static final Pattern COUNTED =
+            Pattern.compile(
+                    "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
+                            .replace("#", "(\\d{1,3}(?:,\\d{3}){0,5})"));
+
+    /**
+     * What a dry run has found.
+     *
+     * @param free bytes on the target's disk; -1 when unknown
+     * @param caution what else its agent says; may be empty
+     */
+    public record Counted(
+            long files, long bytes, long replaced, long kept, long free, String caution) {
+        /** The cluster state keeps these numbers in the job's message alone. Empty when an agent words it otherwise. */
+        static Optional<Counted> in(String message) {
+            return COUNTED.matcher(message)
+                    .results()
+                    .findFirst()
+                    .map(m ->
+                            new Counted(
+                                    number(m.group(1)),
+                                    number(m.group(2)),
+                                    number(m.group(4)),
+                                    number(m.group(5)),
+                                    m.group(6) == null ? -1 : number(m.group(6)),
+                                    m.group(7)));
+        }
+
+        private static long number(String digits) {
+            return Long.parseLong(digits.replace(",", ""));
+        }
+    }
+
+    /** Whether the job only looks. */
+    public boolean isDryRun() {
+        return RestorePlan.output(job).has("dry-run");
+    }
+
+    /** Whether it has no outcome yet. */
+    public boolean isRunning() {
+        return job.state() == JobView.State.OPEN;
+    }
+
+    /** What the dry run has found. */
+    public Optional<Counted> counted() {
+        return Counted.in(job.message());
+    }
+
+    /** Whether the restore would destroy something, or might. */
+    public boolean replaces() {
+        return counted().map(c -> c.replaced > 0).orElse(plan.overwrite().replaces());
+    }
+
+    /**
+     * What the person has agreed to. Where the review has said that nothing is overwritten, nothing is, whatever has come since.
+     *
+     * @param confirmed whether the cluster's name was typed
+     * @throws ApiException USAGE when that is needed and missing
+     */
+    public RestorePlan agreed(boolean confirmed) {
+        if (replaces() && !confirmed) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "This restore overwrites files.",
+                    "Type the cluster's name to continue.");
+        }
+        return plan.overwrite().replaces() && !replaces()
+                ? new RestorePlan(plan.selection(), plan.client(), plan.target(), Overwrite.NEVER)
+                : plan;
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        String to = " to " + job.clientName();
+        if (isRunning()) {
+            return isDryRun() ? "Checking what would happen" : "Restoring" + to;
+        }
+        if (!job.state().succeeded()) {
+            return isDryRun()
+                    ? "The check has not passed; nothing was written"
+                    : "The restore"
+                            + to
+                            + (job.state() == JobView.State.FAILED
+                                    ? " has failed"
+                                    : " was stopped");
+        }
+        if (isDryRun()) {
+            return counted()
+                    .filter(c -> c.replaced > 0)
+                    .map(c -> "This would overwrite " + PageFormat.count(c.replaced, "file"))
+                    .orElse(
+                            counted().filter(c -> c.free >= 0 && c.free < c.bytes).isPresent()
+                                    ? "There may not be enough free space"
+                                    : "Ready to restore");
+        }
+        return "Restored "
+                + PageFormat.count(job.progress().files(), "file")
+                + to
+                + (job.warnings() > 0
+                        ? ", with " + PageFormat.count(job.warnings(), "warning")
+                        : "");
+    }
+
+    /** What the button says that starts the restore. */
+    public String button() {
+        return "Restore"
+                + counted()
+                        .map(c ->
+                                " "
+                                        + PageFormat.count(c.files, "file")
+                                        + (c.replaced > 0
+                                                ? ", overwrite " + PageFormat.count(c.replaced)
+                                                : ""))
+                        .orElse("");
+    }
+
+    /** The first lines of the log that are about a file. */
+    public List<JobView.LogLine> files() {
+        return job.log().stream()
+                .filter(line -> !line.path().isEmpty())
+                .sorted(Comparator.comparing(line -> line.level().equals("INFO")))
+                .limit(ROWS)
+                .toList();
+    }
+}

@@ -1,0 +1,136 @@
+package io.holdfast.agent.child;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.ChildTask;
+import io.holdfast.agent.proto.v1.ListEntry;
+import io.holdfast.agent.proto.v1.ListOrder;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+
+/**
+ * Runs all work on another client's piece in a {@link ChildProcess}. The agent itself opens the piece's header, and
+ * nothing below it. There is a child for each running job at most, and {@value #LISTINGS} for listings. Thread-safe.
+ */
+public final class ChildProcessJobRunner {
+    private static final int LISTINGS = 2;
+    private static final Duration LISTING_WAITS = Duration.ofSeconds(20);
+
+    private final MethodHost host;
+    private final Optional<Path> identity;
+    private final long heapBytes;
+    private final Semaphore listings = new Semaphore(LISTINGS, true);
+
+    /**
+     * The children of one agent.
+     *
+     * @param identity the folder of its certificate
+     * @param heapBytes of each child
+     */
+    public ChildProcessJobRunner(MethodHost host, Optional<Path> identity, long heapBytes) {
+        this.host = host;
+        this.identity = identity;
+        this.heapBytes = heapBytes;
+    }
+
+    /**
+     * What {@link Method#target} would give, but in a child.
+     *
+     * @param packageSha256 of the method; empty when it is built in
+     */
+    public Method.Transfer restore(Method method, String packageSha256, Method.Restore restore) {
+        var _ = method.target(restore); // refuses a wrong order while the node waits
+        ChildTask.Restore what =
+                ChildTask.Restore.newBuilder()
+                        .setJob(WireCodec.bytes(restore.job()))
+                        .setOutput(restore.output().toString())
+                        .setOrder(restore.order())
+                        .setMethod(method.name())
+                        .setPackageSha256(packageSha256)
+                        .setVersion(host.version())
+                        .setDataDir(host.dataDir().toString())
+                        .setIdentityDir(identity.map(Path::toString).orElse(""))
+                        .setWorkers(host.workers())
+                        .build();
+        return (storage, monitor) -> {
+            monitor.phase("restore");
+            ChildTask.Builder task =
+                    task(storage, restore.key(), restore.header()).setRestore(what);
+            task.getRestoreBuilder().setRoom(monitor.room());
+            try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
+                Outcome.Builder outcome = child.run(task, monitor, _ -> {});
+                return restore.order().getDryRun()
+                        ? outcome
+                        : outcome.setFirstByteMillis(
+                                child.startMillis() + outcome.getFirstByteMillis());
+            }
+        };
+    }
+
+    /** Logs an error for each difference between a piece and the folder into which all of it was restored. */
+    public void compare(
+            ClientKeys keys,
+            Method.Restore restore,
+            Path target,
+            FrameSource storage,
+            JobMonitor monitor)
+            throws IOException {
+        ChildTask.Builder task = task(storage, restore.key(), restore.header());
+        task.getCompareBuilder()
+                .setTarget(target.toString())
+                .setClientKeys(ByteString.copyFrom(keys.encoded()));
+        try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
+            var _ = child.run(task, monitor, _ -> {});
+        }
+    }
+
+    /**
+     * Lists as a {@code PieceListingJob} does.
+     *
+     * @param monitor cancels it
+     * @throws JobFailed also when other listings take too long
+     */
+    public void list(
+            ListOrder order,
+            PieceKey key,
+            FrameSource storage,
+            JobMonitor monitor,
+            Consumer<ListEntry> entries)
+            throws IOException {
+        ChildTask.Builder task = task(storage, key, WireCodec.chunkId(order.getPieceHeader()));
+        task.getListingBuilder().setPath(order.getPath()).setRecursive(order.getRecursive());
+        if (!Uninterruptibles.tryAcquireUninterruptibly(listings, LISTING_WAITS)) {
+            throw new JobFailed(
+                    "This agent is busy with other listings of other clients' backups; try again");
+        }
+        try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
+            var _ = child.run(task, monitor, entries);
+        } finally {
+            listings.release();
+        }
+    }
+
+    private static ChildTask.Builder task(FrameSource storage, PieceKey key, ChunkId header)
+            throws IOException {
+        try (PieceReader piece = PieceReader.open(storage, key, header)) {
+            return ChildTask.newBuilder()
+                    .setPieceHeader(WireCodec.bytes(header))
+                    .setRootKey(ByteString.copyFrom(piece.rootKey()));
+        }
+    }
+}

@@ -1,0 +1,217 @@
+package io.holdfast.agent.join;
+
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Starts an agent that has just joined: by systemd where that runs and has the unit, else as a process of its own. */
+final class JoinedAgentStarter {
+    /** Where the instances of the unit have their folders. */
+    static final Path OF_UNITS = Path.of("/var/lib/holdfast-agent");
+
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration PAUSE = Duration.ofMillis(300);
+
+    private final Path home;
+    private final Path config;
+    private final TlsMaterial tls;
+
+    JoinedAgentStarter(Path home, TlsMaterial tls) {
+        this.home = home;
+        this.config = home.resolve("agent.json");
+        this.tls = tls;
+    }
+
+    /** The launcher of this installation; without one, this very JVM. */
+    private List<String> command() {
+        Path installed = Path.of(System.getProperty("holdfast.home", "/opt/holdfast-agent"));
+        List<String> command =
+                new ArrayList<>(
+                        Stream.of(
+                                        List.of(installed.resolve("bin/holdfast-agent").toString()),
+                                        List.of(
+                                                installed.resolve("bin/holdfast").toString(),
+                                                "agent"),
+                                        List.of(installed.resolve("holdfast").toString(), "agent"))
+                                .filter(words -> Files.isExecutable(Path.of(words.getFirst())))
+                                .findFirst()
+                                .orElseGet(() ->
+                                        List.of(
+                                                System.getProperty("java.home") + "/bin/java",
+                                                "-Xmx256m",
+                                                "--enable-native-access=ALL-UNNAMED",
+                                                "-cp",
+                                                System.getProperty("java.class.path", ""),
+                                                "io.holdfast.agent.AgentMain")));
+        command.addAll(List.of("--config", config.toString()));
+        return command;
+    }
+
+    /** What a person would type. */
+    String byHand() {
+        return String.join(" ", command());
+    }
+
+    /** Starts it, in the place of one that an earlier join has started, and waits until it answers. @return how it runs */
+    String start() throws IOException {
+        try {
+            stopEarlier();
+            String unit = "holdfast-agent@" + home.getFileName();
+            Optional<String> obstacle = whyNotSystemd(unit);
+            return obstacle.isPresent() ? alone(obstacle.get()) : bySystemd(unit);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("Interrupted while the agent was started", e);
+        }
+    }
+
+    private Optional<String> whyNotSystemd(String unit) throws IOException, InterruptedException {
+        if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
+            return Optional.of("no systemd runs here");
+        }
+        if (!UnreadableFileExplainer.isRoot()) {
+            return Optional.of("only root can install services");
+        }
+        if (!OF_UNITS.equals(home.getParent())) {
+            return Optional.of("services have their folders in " + OF_UNITS);
+        }
+        return systemctl("cat", unit)
+                ? Optional.empty()
+                : Optional.of("systemd has no unit " + unit);
+    }
+
+    private String bySystemd(String unit) throws IOException, InterruptedException {
+        if (!systemctl("enable", unit)
+                || !systemctl("restart", unit)
+                || !answers(() -> systemctl("is-active", unit))) {
+            throw notStarted("journalctl -u " + unit);
+        }
+        return "It runs as service "
+                + unit
+                + ", also after a reboot. Its log: journalctl -u "
+                + unit;
+    }
+
+    private static boolean systemctl(String verb, String unit)
+            throws IOException, InterruptedException {
+        return new ProcessBuilder("systemctl", "--quiet", verb, unit)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start()
+                        .waitFor()
+                == 0;
+    }
+
+    private String alone(String why) throws IOException, InterruptedException {
+        Path log = home.resolve("agent.log");
+        List<String> command = command();
+        // It is to outlive the terminal.
+        command.addFirst(
+                Stream.of("/usr/bin/setsid", "/bin/setsid")
+                        .filter(p -> Files.isExecutable(Path.of(p)))
+                        .findFirst()
+                        .orElse("nohup"));
+        Process agent =
+                new ProcessBuilder(command)
+                        .redirectInput(Path.of("/dev/null").toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                        .start();
+        Files.writeString(home.resolve("agent.pid"), agent.pid() + "\n");
+        if (!answers(agent::isAlive)) {
+            throw notStarted("tail " + log);
+        }
+        return "It runs as process "
+                + agent.pid()
+                + (UnreadableFileExplainer.isRoot() ? "" : ", reads only what this user may,")
+                + " and logs to "
+                + log
+                + ".\nNothing starts it after a reboot, because "
+                + why
+                + ". Run this at boot:\n  "
+                + byHand()
+                + (UnreadableFileExplainer.isRoot()
+                        ? ""
+                        : "\nTo back up all files: stop it, ask for a new join command, and run that as root (sudo -i).");
+    }
+
+    private void stopEarlier() throws IOException, InterruptedException {
+        Path file = home.resolve("agent.pid");
+        String pid = Files.exists(file) ? Files.readString(file).strip() : "";
+        if (pid.matches("\\d{1,10}") && isThisAgent(pid)) {
+            ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroy);
+            long began = System.nanoTime();
+            while (isThisAgent(pid) && System.nanoTime() - began < PATIENCE.toNanos()) {
+                Thread.sleep(PAUSE);
+            }
+        }
+    }
+
+    /** After a reboot, that number is somebody else's. */
+    private boolean isThisAgent(String pid) {
+        try {
+            return new String(
+                            Files.readAllBytes(Path.of("/proc", pid, "cmdline")),
+                            StandardCharsets.UTF_8)
+                    .endsWith("--config\0" + config + "\0");
+        } catch (IOException gone) {
+            return false;
+        }
+    }
+
+    private interface Life {
+        boolean goesOn() throws IOException, InterruptedException;
+    }
+
+    /** Waits until the new key answers at the agent's port: anybody may hold the port. */
+    private boolean answers(Life life) throws IOException, InterruptedException {
+        Endpoint listen;
+        try {
+            listen = AgentConfig.load(config).listen();
+        } catch (AgentConfig.Invalid e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        ManagedChannel channel =
+                GrpcTls.channel(
+                        listen.host().equals("0.0.0.0")
+                                ? Endpoint.of("127.0.0.1", listen.requirePort())
+                                : listen,
+                        tls,
+                        tls.chain().getFirst().getPublicKey());
+        try {
+            long began = System.nanoTime();
+            while (channel.getState(true) != ConnectivityState.READY) {
+                if (!life.goesOn() || System.nanoTime() - began > PATIENCE.toNanos()) {
+                    return false;
+                }
+                channel.resetConnectBackoff();
+                Thread.sleep(PAUSE);
+            }
+            return true;
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private IOException notStarted(String look) {
+        return new IOException(
+                "The agent in "
+                        + home
+                        + " is enrolled, and does not start. See why: "
+                        + look
+                        + "\nThen run the same command here again.");
+    }
+}

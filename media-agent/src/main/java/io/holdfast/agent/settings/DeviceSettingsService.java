@@ -1,0 +1,186 @@
+package io.holdfast.agent.settings;
+
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
+import io.holdfast.agent.orders.ReadGrantCrypto;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.GroupOrder;
+import io.holdfast.agent.proto.v1.ReadSettingsReply;
+import io.holdfast.agent.proto.v1.ReadSettingsRequest;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.SettingsGrpc;
+import io.holdfast.agent.proto.v1.WriteSettingsReply;
+import io.holdfast.agent.proto.v1.WriteSettingsRequest;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.ErrorText;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.transport.auth.RequestContextCheck;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
+/**
+ * The Settings service of an agent that manages a device. The file {@code settings.json} in the agent's data folder says where the
+ * settings are; no order does. It is read at each call. Thread-safe: one call at a time reaches the device.
+ */
+public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
+    /** The roles that may call this service. */
+    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
+
+    private static final int TURN_SECONDS = 10;
+
+    private final RequestContextCheck check;
+    private final DeviceSettingsHandler device;
+    private final Path config;
+    private final ReentrantLock turn = new ReentrantLock(true);
+
+    /** @param dataDir the agent's own folder */
+    public DeviceSettingsService(
+            TlsMaterial tls,
+            Supplier<ClientKeys> keys,
+            RequestContextCheck check,
+            Path dataDir,
+            InstantSource clock) {
+        this.check = check;
+        this.config = dataDir.resolve(SettingsAdapterFactory.FILE);
+        this.device =
+                new DeviceSettingsHandler(
+                        keys,
+                        new Certified(keys.get().client(), tls),
+                        new Note(dataDir.resolve("settings-order")),
+                        clock);
+    }
+
+    record Certified(UUID client, TlsMaterial tls) implements DeviceSettingsHandler.Trust {
+        @Override
+        public GroupRestoreOrderCrypto.Agreement key() {
+            return GroupRestoreOrderCrypto.Agreement.of(tls.key());
+        }
+
+        @Override
+        public GroupRestoreOrderCrypto.Terms verify(GroupOrder order) throws WrongKey {
+            return GroupRestoreOrderCrypto.verify(order, tls);
+        }
+
+        @Override
+        public PieceKey open(Grant grant) {
+            return ReadGrantCrypto.operatorsKey(grant, tls);
+        }
+    }
+
+    record Note(Path file) implements DeviceSettingsHandler.OrderStore {
+        @Override
+        public Optional<DeviceSettingsHandler.Obeyed> last() throws IOException {
+            if (Files.notExists(file)) {
+                return Optional.empty();
+            }
+            try {
+                JsonView note = Json.parse(Files.readString(file)).view();
+                return Optional.of(
+                        new DeviceSettingsHandler.Obeyed(
+                                note.uuid("job"),
+                                Instant.parse(note.string("end")),
+                                note.bool("changed")));
+            } catch (FormatException | DateTimeException e) {
+                throw new IOException(file + " is damaged. Remove it", e);
+            }
+        }
+
+        @Override
+        public void keep(DeviceSettingsHandler.Obeyed order) throws RemoteException {
+            Json note =
+                    Json.object()
+                            .put("job", order.job())
+                            .put("end", order.end().toString())
+                            .put("changed", order.changed())
+                            .build();
+            try {
+                DurableFile.write(file, note.print().getBytes(StandardCharsets.UTF_8));
+            } catch (IOException e) {
+                throw new RemoteException.Unknown(
+                        "The settings are written, and " + file + " is not: " + ErrorText.of(e), e);
+            }
+        }
+    }
+
+    @Override
+    public void read(ReadSettingsRequest request, StreamObserver<ReadSettingsReply> reply) {
+        answer(request.getContext(), reply, adapter -> device.read(request, adapter));
+    }
+
+    @Override
+    public void write(WriteSettingsRequest request, StreamObserver<WriteSettingsReply> reply) {
+        answer(request.getContext(), reply, adapter -> device.write(request, adapter));
+    }
+
+    private interface Call<T> {
+        T on(SettingsAdapter adapter) throws IOException;
+    }
+
+    private <T> void answer(RequestContext context, StreamObserver<T> reply, Call<T> call) {
+        T answer;
+        try {
+            PeerIdentity.currentIn(ROLES, "a device's settings");
+            answer = inTurn(context, call);
+        } catch (IOException | RuntimeException e) {
+            reply.onError(told(e));
+            return;
+        }
+        reply.onNext(answer);
+        reply.onCompleted();
+    }
+
+    private <T> T inTurn(RequestContext context, Call<T> call) throws IOException {
+        try {
+            if (!turn.tryLock(TURN_SECONDS, TimeUnit.SECONDS)) {
+                throw new RemoteException.Unavailable("The device is busy with another call", null);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new RemoteException.Unavailable("This agent is stopping", e);
+        }
+        try {
+            // Within the turn: a call that has waited must not write behind one of a later epoch.
+            check.accept(context);
+            return call.on(SettingsAdapterFactory.load(config));
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    /** A failure of a {@link DeviceSettingsHandler}, as its caller must understand it. */
+    public static StatusRuntimeException told(Exception e) {
+        String message = String.valueOf(e.getMessage());
+        return switch (e) {
+            case RemoteException.Unavailable _ ->
+                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, "", null);
+            case RemoteException.Unknown _ ->
+                    RpcErrors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "", null);
+            case FileSystemException _ -> RpcErrors.refused(ErrorText.of(e), "");
+            case IOException _ -> RpcErrors.refused(message, "");
+            default -> RpcErrors.fromHandler(e);
+        };
+    }
+}

@@ -1,0 +1,365 @@
+package io.holdfast.replication.pool;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameSet;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.gc.CollectableStore;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a {@link PoolRebalancer}'s passes, and keeps listing positions and failed fetches between them. Not thread-safe. */
+final class RebalancePassRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
+
+    /** A client can make a fetch fail forever, so a long attempt is followed by a pause this many times as long. */
+    static final int RESTS = 4;
+
+    private static final Duration LONG_TRY = Duration.ofSeconds(1);
+
+    /** So often the cluster state is searched for pieces that no member has. */
+    private static final Duration PROVE_EVERY = Duration.ofMinutes(1);
+
+    /** Nodes below which this member has its share. */
+    final FrameSet seen = new FrameSet();
+
+    private final String self;
+    private final CollectableStore store;
+    private final StorageClusterStateView record;
+    private final Function<PoolMap.Member, PoolMemberClient> dial;
+    private final Function<PoolResource, Map<String, PoolSyncStatus>> listen;
+    private final Predicate<String> isSilent;
+    private final Map<String, PoolMemberClient.Cursor> cursors = new HashMap<>();
+
+    /** By member: its pieces that were put off, and that its cursor has passed. */
+    private final Map<String, List<ChunkId>> putOff = new HashMap<>();
+
+    private final LongSupplier nanos;
+    private @Nullable FailedFetches lastTry;
+    private long nextTry;
+
+    /** Whether this pass retries the failed pieces. */
+    private boolean trying;
+
+    /** The time that they have taken of it. */
+    private long tried;
+
+    private long seenAt;
+    private long provenAt = System.nanoTime() - PROVE_EVERY.toNanos();
+
+    /** @param listen asks the other members how far they are */
+    RebalancePassRunner(
+            String self,
+            CollectableStore store,
+            StorageClusterStateView record,
+            Function<PoolMap.Member, PoolMemberClient> dial,
+            Function<PoolResource, Map<String, PoolSyncStatus>> listen,
+            Predicate<String> isSilent,
+            LongSupplier nanos) {
+        this.nanos = nanos;
+        this.self = self;
+        this.store = store;
+        this.record = record;
+        this.dial = dial;
+        this.listen = listen;
+        this.isSilent = isSilent;
+    }
+
+    /** The next pass looks at everything. */
+    void forget() {
+        cursors.clear();
+        seen.clear();
+        putOff.clear();
+        lastTry = null;
+    }
+
+    static boolean isSteady(PoolResource pool) {
+        return pool.state().equals("steady");
+    }
+
+    /** Begins a pass. @return where it notes its failures; with those of the last try, unless another one is due */
+    FailedFetches begin(PoolResource pool, Instant now) {
+        FailedFetches last = lastTry;
+        trying = last == null || !isSteady(pool) || nanos.getAsLong() - nextTry >= 0;
+        tried = 0;
+        FailedFetches failed =
+                last == null || trying ? new FailedFetches(self, record, pool, now) : last;
+        lastTry = failed;
+        return failed;
+    }
+
+    /**
+     * Takes the pieces that the others have, and then its share of all that it has.
+     *
+     * @param nearOnly fetches some pieces from the members alone
+     */
+    RebalanceResult make(
+            PoolResource pool,
+            RebalanceResult before,
+            RebalanceFetcher fetcher,
+            FailedFetches failed,
+            Function<Predicate<PieceHeader>, RebalanceFetcher> nearOnly)
+            throws IOException {
+        String mark = PoolSyncStatus.mark(pool);
+        boolean first = before.pool().isEmpty();
+        long damage = first ? store.damageFound() : before.damage();
+        long generation = store.frames(UUID.randomUUID()).generation();
+        if (generation != seenAt) {
+            seen.clear(); // what was found may be a fossil by now, or damaged
+            seenAt = generation;
+        }
+
+        // Who is to go may be silent, and the only one that has a piece.
+        boolean parting = pool.members().size() > pool.goal().members().size();
+        Set<ChunkId> proven = Set.of();
+        if (first
+                || !pool.leaving().isEmpty()
+                || System.nanoTime() - provenAt > PROVE_EVERY.toNanos()) {
+            provenAt = System.nanoTime();
+            proven =
+                    Sets.difference(
+                            parting ? record.stored() : record.proven(), record.unendable());
+        }
+        // In this order: who is quiet has part in no piece that is not listed afterwards.
+        Map<String, PoolSyncStatus> leavers =
+                pool.leaving().isEmpty() ? Map.of() : listen.apply(pool);
+        boolean quiet = PoolSyncStatus.areLeaversQuiet(pool, leavers);
+        boolean everybody = true;
+        Set<String> answering = new HashSet<>();
+        boolean again = false;
+        Set<ChunkId> listed = new HashSet<>();
+        for (PoolMap.Member member : pool.members()) {
+            if (member.node().equals(self) || pool.isJoining(member.node())) {
+                continue;
+            }
+            boolean all = !cursors.containsKey(member.node());
+            Set<ChunkId> held = heldPutOff();
+            long fetched = fetcher.fetched;
+            boolean answered =
+                    pull(
+                            member,
+                            fetcher,
+                            all,
+                            first && pool.isJoining(self) ? listed::addAll : _ -> {});
+            // Nodes may have come below a piece that was walked before.
+            again |= all && fetcher.fetched > fetched || !heldPutOff().containsAll(held);
+            everybody &= answered;
+            if (answered) {
+                answering.add(member.node());
+            }
+            quiet &=
+                    answered
+                            || !leavers.containsKey(member.node())
+                                    && pool.leaving().contains(member);
+        }
+        if (pool.isJoining(self) && cursors.isEmpty()) {
+            return RebalanceResult.failed(
+                    mark,
+                    "cannot fetch its share: none of "
+                            + String.join(", ", pool.map().nodes())
+                            + " answers. Start one of them, if need be with a new store");
+        }
+        if (again) {
+            seen.clear();
+        }
+        RebalanceResult walked =
+                walk(
+                        pool,
+                        again ? RebalanceResult.NONE : before,
+                        fetcher,
+                        failed,
+                        first && everybody && pool.isJoining(self) ? listed::contains : _ -> true);
+        if (trying) {
+            nextTry = nanos.getAsLong() + (tried > LONG_TRY.toNanos() ? RESTS * tried : 0);
+        }
+        if (!walked.problem().isEmpty()) {
+            return walked;
+        }
+        long gone = 0;
+        for (ChunkId piece : everybody || parting ? proven : Set.<ChunkId>of()) {
+            gone += store.holds(piece) || failed.explains(piece) ? 0 : 1;
+        }
+        if (gone > 0) {
+            return RebalanceResult.failed(
+                    mark,
+                    "lacks "
+                            + gone
+                            + " of the backups that it should have"
+                            + (everybody
+                                    ? ", as do the others. The other site sends them to a pool of new stores"
+                                    : ". Start the members that do not answer")
+                            + "; else: holdfast verify --heal, and expire those that it still names: holdfast expire --help");
+        }
+        everybody &= !fetcher.unheard;
+        boolean leaverAnswers = !pool.goal().nodes().containsAll(answering);
+        if (first && parting && !failed.told(everybody, leaverAnswers).barsChange()) {
+            takeSpare(pool, nearOnly);
+        }
+        return new RebalanceResult(
+                mark,
+                walked.through(),
+                walked.skipped(),
+                quiet,
+                damage,
+                "",
+                failed.told(everybody, leaverAnswers));
+    }
+
+    /** Pieces that this member has, and of which it may lack nodes. */
+    private Set<ChunkId> heldPutOff() throws IOException {
+        Set<ChunkId> held = new HashSet<>();
+        for (ChunkId piece : Iterables.concat(putOff.values())) {
+            if (store.holds(piece)) {
+                held.add(piece);
+            }
+        }
+        return held;
+    }
+
+    /** Takes its share of {@link StorageClusterStateView#spare} pieces, as far as members give it: they may have been swept in part. */
+    private void takeSpare(
+            PoolResource pool, Function<Predicate<PieceHeader>, RebalanceFetcher> nearOnly)
+            throws IOException {
+        Set<ChunkId> spare = record.spare();
+        if (spare.isEmpty()) {
+            return;
+        }
+        try (RebalanceFetcher fetcher = nearOnly.apply(piece -> spare.contains(piece.id()))) {
+            for (String node : cursors.keySet()) {
+                PoolMemberClient client = dial.apply(pool.member(node).orElseThrow());
+                var _ =
+                        client.pages(
+                                null,
+                                page ->
+                                        fetcher.pull(
+                                                client,
+                                                page.pieces().stream()
+                                                        .filter(spare::contains)
+                                                        .toList(),
+                                                true));
+            }
+            for (ChunkId id : spare) {
+                Optional<PieceHeader> piece = fetcher.wanted(id);
+                if (piece.isPresent()) {
+                    fetcher.gather(piece.get());
+                }
+            }
+        }
+    }
+
+    /** @return whether the member has answered */
+    private boolean pull(
+            PoolMap.Member member,
+            RebalanceFetcher fetcher,
+            boolean all,
+            Consumer<List<ChunkId>> listed)
+            throws IOException {
+        if (isSilent.test(member.node())) {
+            return false;
+        }
+        PoolMemberClient client = dial.apply(member);
+        List<ChunkId> before = all ? List.of() : putOff.getOrDefault(member.node(), List.of());
+        List<ChunkId> left = new ArrayList<>(trying ? List.of() : before);
+        try {
+            if (trying) {
+                long began = nanos.getAsLong();
+                for (List<ChunkId> some : Lists.partition(before, PoolMemberClient.MAX_PIECES)) {
+                    left.addAll(fetcher.pull(client, some, true));
+                }
+                tried += nanos.getAsLong() - began;
+            }
+            cursors.put(
+                    member.node(),
+                    client.pages(
+                            cursors.get(member.node()),
+                            page -> {
+                                listed.accept(page.pieces());
+                                left.addAll(fetcher.pull(client, page.pieces(), all));
+                            }));
+            putOff.put(member.node(), left);
+            return true;
+        } catch (RemoteException e) {
+            LOG.debug("Storage {} is asked again: {}", member.node(), e.getMessage());
+            cursors.remove(member.node());
+            return false;
+        }
+    }
+
+    /** Completes the pieces that have come since, those that were not wanted then, and those that failed, when that is due. */
+    private RebalanceResult walk(
+            PoolResource pool,
+            RebalanceResult before,
+            RebalanceFetcher fetcher,
+            FailedFetches failed,
+            Predicate<ChunkId> isOfPool)
+            throws IOException {
+        String mark = PoolSyncStatus.mark(pool);
+        List<ChunkStore.TailEntry> fresh = store.pieces(before.through(), Integer.MAX_VALUE);
+        List<ChunkId> pieces = new ArrayList<>();
+        fresh.forEach(piece -> pieces.add(piece.id()));
+        boolean all = !fresh.isEmpty() || trying && !before.trouble().isEmpty();
+        if (all) {
+            pieces.addAll(before.skipped());
+        }
+        Set<ChunkId> skipped = new HashSet<>(all ? Set.of() : before.skipped());
+        skipped.addAll(heldPutOff());
+
+        for (ChunkId id : pieces) {
+            Optional<PieceHeader> piece = fetcher.wanted(id);
+            if (piece.isEmpty()) {
+                if (store.holds(id)) {
+                    skipped.add(id);
+                }
+                continue;
+            }
+            if (!isOfPool.test(id)) {
+                return RebalanceResult.failed(
+                        mark,
+                        "has backup "
+                                + piece.get().record().piece()
+                                + ", which the pool does not. A new member needs an empty store: move its folder away, then: holdfast storage give-up --help");
+            }
+            long began = nanos.getAsLong();
+            if (failed.has(id) || !fetcher.complete(piece.get())) {
+                skipped.add(id);
+                tried += before.skipped().contains(id) ? nanos.getAsLong() - began : 0;
+            }
+        }
+        if (fetcher.lackingNodes > 0) {
+            return RebalanceResult.failed(
+                    mark,
+                    "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is"
+                            + " garbage. See: holdfast verify --heal; and expire the backups that it still names: holdfast expire --help");
+        }
+        return new RebalanceResult(
+                mark,
+                fresh.isEmpty() ? before.through() : fresh.getLast().after(),
+                skipped,
+                false,
+                0,
+                "",
+                FailedFetches.Summary.NONE);
+    }
+}

@@ -1,0 +1,161 @@
+package io.holdfast.replication.raft;
+
+import io.holdfast.replication.state.ReplyCodec;
+import java.io.IOException;
+import java.util.UUID;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.exceptions.AlreadyClosedException;
+import org.apache.ratis.protocol.exceptions.GroupMismatchException;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The calls that need a lineage's leader and its majority: a write, the barrier before a read, and the
+ * proof that this node still leads. Thread-safe; every call blocks.
+ */
+final class RaftLeaderOperations {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
+
+    private final RatisNode ratis;
+    private final RaftSettings settings;
+
+    RaftLeaderOperations(RatisNode ratis, RaftSettings settings) {
+        this.ratis = ratis;
+        this.settings = settings;
+    }
+
+    /** Has the leader log and apply an entry; fails as {@link RaftHost#submit} says. */
+    CommittedWrite write(UUID lineage, Message message) throws IOException {
+        if (!ratis.isOpen(lineage)) {
+            throw ratis.notOpen(lineage);
+        }
+        RaftClientReply reply;
+        try {
+            reply =
+                    ratis.isLeader(lineage)
+                            ? writeHere(lineage, message)
+                            : writeThere(lineage, message);
+        } catch (StateMachineException e) {
+            throw new IllegalArgumentException(
+                    e.getCause() == null ? e.getMessage() : e.getCause().getMessage(), e);
+        }
+        ReplyCodec.WriteReply answer =
+                ReplyCodec.parse(ClusterStateMachine.ours(reply.getMessage().getContent()));
+        return new CommittedWrite(lineage, answer.index(), answer.term(), answer.reply());
+    }
+
+    /** The short way of the leader; when it has just lost that, the long one. */
+    private RaftClientReply writeHere(UUID lineage, Message message) throws IOException {
+        RaftClientReply reply;
+        try {
+            reply =
+                    ratis.ask(
+                            ratis.request(lineage, message, RaftClientRequest.writeRequestType()));
+        } catch (IOException e) {
+            throw unknown(lineage, e);
+        }
+        if (reply.isSuccess()) {
+            return reply;
+        }
+        if (reply.getStateMachineException() != null) {
+            throw reply.getStateMachineException();
+        }
+        // "Not leader" may be said of an entry that is in the log already: the operation id makes
+        // asking again safe.
+        return writeThere(lineage, message);
+    }
+
+    private RaftClientReply writeThere(UUID lineage, Message message) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            RaftClient client = null;
+            try {
+                client = ratis.client(lineage);
+                return RatisNode.requireSuccess(client.io().send(message));
+            } catch (StateMachineException e) {
+                throw e;
+            } catch (GroupMismatchException e) {
+                throw new SubmitException.Unavailable(
+                        "Lineage " + lineage + " is closed at the node that leads it.", e);
+            } catch (SubmitException.Unavailable e) {
+                if (!ratis.isOpen(lineage) || attempt >= ratis.attempts()) {
+                    throw e;
+                }
+            } catch (AlreadyClosedException e) {
+                // The members changed, and the client that knew the old ones was closed under us.
+                if (client != null) {
+                    ratis.forgetClosed(lineage, client);
+                }
+                if (attempt >= ratis.attempts()) {
+                    throw unknown(lineage, e);
+                }
+            } catch (IOException e) {
+                throw unknown(lineage, e);
+            }
+            RatisNode.pause();
+        }
+    }
+
+    private SubmitException unknown(UUID lineage, IOException e) {
+        ratis.forgetClient(lineage);
+        return new SubmitException.OutcomeUnknown(
+                "No answer from the cluster within "
+                        + settings.submitTimeout().toMillis()
+                        + " ms (leader "
+                        + ratis.leader(lineage).orElse("unknown")
+                        + "). The command may have been done, or may still be. Ask again with the"
+                        + " same operation id.",
+                e);
+    }
+
+    /** Returns once this node has applied all that was answered before the call, wherever. */
+    void barrier(UUID lineage) throws IOException {
+        if (!ratis.isOpen(lineage)) {
+            throw ratis.notOpen(lineage);
+        }
+        IOException last = null;
+        for (int attempt = 0; attempt < ratis.attempts() && ratis.isOpen(lineage); attempt++) {
+            try {
+                RaftClientReply reply =
+                        ratis.ask(
+                                ratis.request(
+                                        lineage,
+                                        Message.EMPTY,
+                                        RaftClientRequest.readRequestType()));
+                if (reply.isSuccess()) {
+                    return;
+                }
+                last = reply.getException();
+            } catch (IOException e) {
+                last = e;
+            }
+            RatisNode.pause();
+        }
+        throw new SubmitException.Unavailable(
+                "Node " + ratis.nodeId() + " knows of no leader.", last);
+    }
+
+    /** Whether a majority still answers this node as the leader of this term. */
+    boolean confirmLeadership(UUID lineage, long term) {
+        if (!leads(lineage, term)) {
+            return false;
+        }
+        try {
+            RaftClientReply reply =
+                    ratis.ask(
+                            ratis.request(
+                                    lineage, Message.EMPTY, RaftClientRequest.readRequestType()));
+            return reply.isSuccess() && leads(lineage, term);
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("{}: no majority of {} answers", ratis.self(), lineage, e);
+            return false;
+        }
+    }
+
+    private boolean leads(UUID lineage, long term) {
+        return ratis.isLeader(lineage) && ratis.term(lineage) == term;
+    }
+}

@@ -1,0 +1,96 @@
+package io.holdfast.replication.ship;
+
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.common.DurableFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The file that records a scrub's progress. Losing it costs one extra pass over the store. */
+final class ScrubCheckpointFile {
+    private static final Pattern FORM =
+            Pattern.compile(
+                    """
+                    holdfast-scrub 1
+                    position ([0-9]{1,18}):([0-9]{1,18})
+                    began ([0-9]{1,12})
+                    through ([0-9]{1,12})
+                    level (true|false)
+                    """);
+
+    private final Path file;
+
+    /**
+     * How far it is.
+     *
+     * @param at what is before it in the log has been read in this round
+     * @param began when this round began or, at the log's start, shall begin
+     * @param through when the round before ended
+     * @param wasLevel whether the store has ever had all that the cluster state proves
+     */
+    record Mark(LogPosition at, Instant began, Instant through, boolean wasLevel) {
+        static final Mark NONE = new Mark(LogPosition.START, Instant.EPOCH, Instant.EPOCH, false);
+
+        Mark at(LogPosition next) {
+            return new Mark(next, began, through, wasLevel);
+        }
+
+        Mark begun(Instant now) {
+            return new Mark(at, now, through, wasLevel);
+        }
+
+        Mark level() {
+            return new Mark(at, began, through, true);
+        }
+    }
+
+    private ScrubCheckpointFile(Path file) {
+        this.file = file;
+    }
+
+    /** Of one incarnation of a store; nothing is read or written yet. */
+    static ScrubCheckpointFile of(Path folder, UUID incarnation) {
+        return new ScrubCheckpointFile(folder.resolve("scrub-" + incarnation));
+    }
+
+    Mark load() {
+        try {
+            if (!Files.exists(file) || Files.size(file) > 256) {
+                return Mark.NONE;
+            }
+            Matcher is = FORM.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+            return is.matches()
+                    ? new Mark(
+                            new LogPosition(
+                                    Long.parseLong(is.group(1)), Long.parseLong(is.group(2))),
+                            Instant.ofEpochSecond(Long.parseLong(is.group(3))),
+                            Instant.ofEpochSecond(Long.parseLong(is.group(4))),
+                            Boolean.parseBoolean(is.group(5)))
+                    : Mark.NONE;
+        } catch (IOException | DateTimeException e) {
+            return Mark.NONE;
+        }
+    }
+
+    void save(Mark mark) throws IOException {
+        Path folder = file.toAbsolutePath().getParent();
+        if (folder == null) {
+            throw new IOException("File " + file + " has no folder");
+        }
+        Files.createDirectories(folder);
+        String text =
+                "holdfast-scrub 1\nposition %s\nbegan %d\nthrough %d\nlevel %s\n"
+                        .formatted(
+                                mark.at(),
+                                mark.began().getEpochSecond(),
+                                mark.through().getEpochSecond(),
+                                mark.wasLevel());
+        DurableFile.write(file, text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+}

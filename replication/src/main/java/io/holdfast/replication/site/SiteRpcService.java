@@ -1,0 +1,286 @@
+package io.holdfast.replication.site;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.replication.proto.site.v1.AckReply;
+import io.holdfast.replication.proto.site.v1.CloseLineageReply;
+import io.holdfast.replication.proto.site.v1.CloseLineageRequest;
+import io.holdfast.replication.proto.site.v1.DescribeReply;
+import io.holdfast.replication.proto.site.v1.DescribeRequest;
+import io.holdfast.replication.proto.site.v1.HandOverReply;
+import io.holdfast.replication.proto.site.v1.HandOverRequest;
+import io.holdfast.replication.proto.site.v1.OpenLineageReply;
+import io.holdfast.replication.proto.site.v1.OpenLineageRequest;
+import io.holdfast.replication.proto.site.v1.PromiseReply;
+import io.holdfast.replication.proto.site.v1.PromiseRequest;
+import io.holdfast.replication.proto.site.v1.ReadTailRequest;
+import io.holdfast.replication.proto.site.v1.RecoverReply;
+import io.holdfast.replication.proto.site.v1.RecoverRequest;
+import io.holdfast.replication.proto.site.v1.SiteGrpc;
+import io.holdfast.replication.proto.site.v1.TailPart;
+import io.holdfast.replication.proto.site.v1.WitnessReply;
+import io.holdfast.replication.proto.site.v1.WitnessRequest;
+import io.holdfast.replication.raft.LineageProtoCodec;
+import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.UnknownVersionException;
+import io.holdfast.standard.Epoch;
+import io.holdfast.transport.epoch.ImpossibleEpochException;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * {@code holdfast.site.v1.Site} over a {@link SiteRpcHandler}. Serve it to the role {@code node} only:
+ * {@code GrpcServerHost.builder(tls).service(service, Set.of(PeerIdentity.NODE))}.
+ */
+public final class SiteRpcService extends SiteGrpc.SiteImplBase {
+    private static final long SEND_PAUSE_NANOS = 1_000_000;
+
+    private final SiteRpcHandler handler;
+    private final UUID incarnation;
+    private final SecurityAlarmSink alarms;
+
+    /**
+     * Serves a handler of the node whose Raft storage has this incarnation.
+     *
+     * @param alarms notified of epochs that nobody can have, and of nodes that speak in another's name
+     */
+    public SiteRpcService(SiteRpcHandler handler, UUID incarnation, SecurityAlarmSink alarms) {
+        this.handler = handler;
+        this.incarnation = incarnation;
+        this.alarms = alarms;
+    }
+
+    /** @throws IllegalArgumentException when a node gives another's name for its own */
+    private void requireSelf(PeerIdentity peer, String named) {
+        if (!peer.id().equals(named)) {
+            String message = "Refused " + peer + ": it speaks in the name of node " + named;
+            alarms.raise(peer.uri(), SecurityAlarmSink.WRONG_IDENTITY, message);
+            throw new IllegalArgumentException(message);
+        }
+    }
+
+    private interface Answer<T> {
+        T get() throws Exception;
+    }
+
+    private <T> void answer(StreamObserver<T> to, Answer<T> answer) {
+        T value;
+        try {
+            value = answer.get();
+        } catch (Exception e) {
+            to.onError(status(e));
+            return;
+        }
+        to.onNext(value);
+        to.onCompleted();
+    }
+
+    private io.grpc.StatusRuntimeException status(Exception e) {
+        return switch (e) {
+            case ImpossibleEpochException impossible -> {
+                alarms.raise(
+                        PeerIdentity.current().uri(),
+                        SecurityAlarmSink.IMPOSSIBLE_EPOCH,
+                        String.valueOf(impossible.getMessage()));
+                yield RpcErrors.fromHandler(impossible);
+            }
+            case SubmitException.Unavailable unavailable ->
+                    RpcErrors.status(
+                            ErrorDetail.Code.UNAVAILABLE,
+                            String.valueOf(unavailable.getMessage()),
+                            "Try again later",
+                            null);
+            case UnknownVersionException version ->
+                    RpcErrors.status(
+                            ErrorDetail.Code.WRONG_VERSION,
+                            String.valueOf(version.getMessage()),
+                            "Bring both programs to the same version",
+                            null);
+            case io.holdfast.standard.FormatException format -> RpcErrors.fromHandler(format);
+            case IllegalArgumentException refused ->
+                    RpcErrors.refused(String.valueOf(refused.getMessage()), "Correct the request");
+            default -> RpcErrors.fromHandler(e);
+        };
+    }
+
+    @Override
+    public StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> ack(
+            StreamObserver<AckReply> to) {
+        PeerIdentity peer = PeerIdentity.current();
+        return new StreamObserver<>() {
+            private boolean failed;
+
+            @Override
+            public void onNext(io.holdfast.replication.proto.site.v1.SiteAck ack) {
+                if (failed) {
+                    return;
+                }
+                try {
+                    requireSelf(peer, ack.getNode());
+                    SiteRpcHandler.AckAnswer answer = handler.ack(SiteProtoCodec.of(ack));
+                    to.onNext(
+                            AckReply.newBuilder()
+                                    .setProtectedIndex(answer.protectedIndex())
+                                    .setAdmitted(answer.admitted())
+                                    .build());
+                } catch (RuntimeException e) {
+                    failed = true;
+                    to.onError(status(e));
+                }
+            }
+
+            @Override
+            public void onError(Throwable t) {
+                failed = true;
+            }
+
+            @Override
+            public void onCompleted() {
+                if (!failed) {
+                    to.onCompleted();
+                }
+            }
+        };
+    }
+
+    @Override
+    public void describe(DescribeRequest request, StreamObserver<DescribeReply> to) {
+        answer(
+                to,
+                () ->
+                        SiteProtoCodec.toProto(
+                                handler.describe(SiteProtoCodec.epoch(request.getEpoch()))));
+    }
+
+    @Override
+    public void promise(PromiseRequest request, StreamObserver<PromiseReply> to) {
+        answer(
+                to,
+                () -> {
+                    Epoch promise =
+                            handler.promise(
+                                    SiteProtoCodec.requireEpoch(request.getEpoch(), "promise"),
+                                    request.getReason());
+                    return PromiseReply.newBuilder()
+                            .setPromise(promise.encoded())
+                            .setIncarnation(WireCodec.bytes(incarnation))
+                            .build();
+                });
+    }
+
+    @Override
+    public void readTail(ReadTailRequest request, StreamObserver<TailPart> to) {
+        ServerCallStreamObserver<TailPart> call = (ServerCallStreamObserver<TailPart>) to;
+        try {
+            Epoch promise = SiteProtoCodec.requireEpoch(request.getEpoch(), "promise");
+            SiteProtoCodec.send(
+                    request.getLineage().isEmpty()
+                            ? handler.readNewestTail(promise)
+                            : handler.readTail(
+                                    WireCodec.uuid(request.getLineage(), "lineage"), promise),
+                    part -> {
+                        // On a virtual thread: the receiver sets the pace.
+                        while (!call.isReady() && !call.isCancelled()) {
+                            LockSupport.parkNanos(SEND_PAUSE_NANOS);
+                        }
+                        call.onNext(part);
+                    });
+        } catch (Exception e) {
+            to.onError(status(e));
+            return;
+        }
+        to.onCompleted();
+    }
+
+    @Override
+    public void openLineage(OpenLineageRequest request, StreamObserver<OpenLineageReply> to) {
+        answer(
+                to,
+                () ->
+                        OpenLineageReply.newBuilder()
+                                .setAppliedIndex(
+                                        handler.openLineage(
+                                                LineageProtoCodec.of(request.getSpec()),
+                                                SiteProtoCodec.requireEpoch(
+                                                        request.getEpoch(), "epoch"),
+                                                request.getJoin()))
+                                .build());
+    }
+
+    @Override
+    public void closeLineage(CloseLineageRequest request, StreamObserver<CloseLineageReply> to) {
+        answer(
+                to,
+                () ->
+                        CloseLineageReply.newBuilder()
+                                .setArchive(
+                                        handler.closeLineage(
+                                                        WireCodec.uuid(
+                                                                request.getLineage(), "lineage"),
+                                                        SiteProtoCodec.requireEpoch(
+                                                                request.getEpoch(), "epoch"),
+                                                        request.getReason())
+                                                .map(Object::toString)
+                                                .orElse(""))
+                                .build());
+    }
+
+    @Override
+    public void recover(RecoverRequest request, StreamObserver<RecoverReply> to) {
+        answer(
+                to,
+                () -> {
+                    JobMergeResult recovered =
+                            handler.recover(
+                                    SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
+                                    WireCodec.uuid(request.getLineage(), "lineage"),
+                                    request.getJobsList().stream().map(JobRecord::of).toList());
+                    return RecoverReply.newBuilder()
+                            .addAllMerged(bytes(recovered.merged()))
+                            .addAllKnown(bytes(recovered.known()))
+                            .build();
+                });
+    }
+
+    @Override
+    public void handOver(HandOverRequest request, StreamObserver<HandOverReply> to) {
+        answer(
+                to,
+                () -> {
+                    handler.handOver(
+                            SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
+                            CommandEntry.parse(request.getEntry()));
+                    return HandOverReply.getDefaultInstance();
+                });
+    }
+
+    @Override
+    public void askWitness(WitnessRequest request, StreamObserver<WitnessReply> to) {
+        answer(
+                to,
+                () -> {
+                    requireSelf(PeerIdentity.current(), request.getCandidate());
+                    return WitnessReply.newBuilder()
+                            .setLost(
+                                    handler.askWitness(
+                                            request.getCandidate(),
+                                            Set.copyOf(request.getLostList()),
+                                            request.getTerm(),
+                                            request.getQuestion()))
+                            .build();
+                });
+    }
+
+    private static java.util.List<ByteString> bytes(java.util.List<UUID> ids) {
+        return ids.stream().map(WireCodec::bytes).toList();
+    }
+}

@@ -1,0 +1,40 @@
+package io.holdfast.replication.state;
+
+import static io.holdfast.replication.state.StateValueCodec.uuid;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.replication.proto.cluster.v1.Seeding;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/** A large value that arrives through the log in parts. */
+record MultipartLogValue(UUID seed, long totalBytes, ByteString sha256, List<ByteString> chunks) {
+    MultipartLogValue {
+        chunks = List.copyOf(chunks);
+    }
+
+    long receivedBytes() {
+        return chunks.stream().mapToLong(ByteString::size).sum();
+    }
+
+    MultipartLogValue plus(ByteString chunk) {
+        List<ByteString> more = new ArrayList<>(chunks);
+        more.add(chunk);
+        return new MultipartLogValue(seed, totalBytes, sha256, more);
+    }
+
+    Seeding toProto() {
+        return Seeding.newBuilder()
+                .setSeed(uuid(seed))
+                .setTotalBytes(totalBytes)
+                .setSha256(sha256)
+                .addAllChunks(chunks)
+                .build();
+    }
+
+    static MultipartLogValue of(Seeding x) {
+        return new MultipartLogValue(
+                uuid(x.getSeed()), x.getTotalBytes(), x.getSha256(), x.getChunksList());
+    }
+}

@@ -1,0 +1,20 @@
+package io.holdfast.node.console;
+
+import java.time.Duration;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Sinks;
+
+/** Notifies open pages that the cluster state has changed, without details: each reloads with its user's rights. Thread-safe. */
+public final class PageReloadNotifier {
+    private final Sinks.Many<String> told = Sinks.many().multicast().directBestEffort();
+
+    /** The cluster state has changed. Does not block. */
+    public synchronized void tell() {
+        var _ = told.tryEmitNext("changed");
+    }
+
+    /** One word for all that changes within a second. */
+    Flux<String> stream() {
+        return told.asFlux().sample(Duration.ofSeconds(1));
+    }
+}

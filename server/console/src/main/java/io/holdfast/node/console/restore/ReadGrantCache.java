@@ -1,0 +1,83 @@
+package io.holdfast.node.console.restore;
+
+import com.google.common.cache.CacheBuilder;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.ReadGrantInputs;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches read grants so that a user enters the passphrase once to browse, check and restore. Each stays in memory for half an hour,
+ * for its creator only, and only the reader's agents can decrypt it. The passphrase is not kept. Thread-safe.
+ */
+final class ReadGrantCache {
+    private record Key(String person, UUID piece, String reader) {}
+
+    private final Map<Key, String> held =
+            CacheBuilder.newBuilder()
+                    .maximumSize(256)
+                    .expireAfterWrite(Duration.ofMinutes(30))
+                    .<Key, String>build()
+                    .asMap();
+
+    /** Passphrases and passwords are tried in one queue: guesses here must not keep people from signing in. */
+    private final Semaphore tries = new Semaphore(2);
+
+    boolean has(ConsoleRequest visit, PieceView piece, String reader) {
+        return held.containsKey(new Key(visit.name(), piece.piece(), reader));
+    }
+
+    /**
+     * The one that is held, or a new one from the form's passphrase.
+     *
+     * @return null when the piece is the reader's own
+     * @throws ApiException when the passphrase is missing or wrong
+     */
+    @Nullable String get(ConsoleRequest visit, PieceView piece, String reader) throws IOException {
+        Key key = new Key(visit.name(), piece.piece(), reader);
+        String grant = held.get(key);
+        if (grant != null || reader.equals(piece.client().toString())) {
+            return grant;
+        }
+        Optional<ReadGrantInputs> needed =
+                ReadGrantInputs.prepare(visit.api(), piece.piece(), reader);
+        if (needed.isEmpty()) {
+            return null;
+        }
+        if (!visit.request().getMethodName().equals("POST")
+                || visit.field("passphrase").isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    reader + " has no key for the backups of " + piece.clientName() + ".",
+                    "Type the cluster's passphrase.");
+        }
+        if (!tries.tryAcquire()) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "This node is busy checking other passphrases.",
+                    "Type it again in a moment.");
+        }
+        try {
+            grant =
+                    needed.get()
+                            .make(
+                                    visit.field("passphrase").toCharArray(),
+                                    TlsMaterial.load(
+                                            OperatorContext.read(visit.person().context())
+                                                    .identity()));
+        } finally {
+            tries.release();
+        }
+        held.put(key, grant);
+        return grant;
+    }
+}

@@ -1,0 +1,146 @@
+package io.holdfast.node.console.restore;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.web.model.RestoreJobPageModel;
+import io.holdfast.web.model.RestoreSelection;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The second restore step: one path in one backup, and its other available versions. Pure.
+ *
+ * @param path absolute
+ * @param via the other client whose agent opens the backup; empty for its own
+ * @param entries what the agent lists of the path
+ * @param skip how many of them were on pages before
+ * @param backups the client's, newest first
+ * @param silent catalogs that may have more of them
+ * @param history what a search for just this path has found; null when none was possible
+ * @param error why there are no entries
+ */
+public record RestoreBrowsePage(
+        RestorableClients clients,
+        PieceView piece,
+        String path,
+        String via,
+        List<EntryView> entries,
+        int skip,
+        List<PieceView> backups,
+        List<CatalogApi.Silent> silent,
+        @Nullable FoundView history,
+        @Nullable ApiException error) {
+
+    /** Those of the path, newest first; none when they are unknown. */
+    public List<FoundView.Version> versions() {
+        return history == null || history.hits().isEmpty()
+                ? List.of()
+                : history.hits().getFirst().versions();
+    }
+
+    /** Whether this backup is known to have that version. One that went and came back has others between its backups. */
+    public boolean has(FoundView.Version version) {
+        if (version.piece().equals(piece.piece())) {
+            return true;
+        }
+        if (isFile()) {
+            return versions().stream()
+                    .filter(this::spans)
+                    .filter(v ->
+                            !v.folder()
+                                    && v.size() == entries.getFirst().size()
+                                    && v.modified().micros() == entries.getFirst().mtimeMicros())
+                    .toList()
+                    .equals(List.of(version));
+        }
+        return versions().stream().filter(this::spans).toList().equals(List.of(version));
+    }
+
+    private boolean spans(FoundView.Version version) {
+        return version.first().micros() <= piece.backupTime().micros()
+                && piece.backupTime().micros() <= version.last().micros();
+    }
+
+    /** What the list of versions lacks, in sentences. */
+    public List<String> unknown() {
+        if (history == null) {
+            return List.of("Versions are unknown: only the client's own agent can list them");
+        }
+        return Stream.concat(
+                        history.gaps().stream().map(FoundView.Gap::message),
+                        history.hits().stream()
+                                .filter(hit -> hit.allVersions() > hit.versions().size())
+                                .map(hit ->
+                                        "These are the newest of "
+                                                + hit.allVersions()
+                                                + " versions"))
+                .toList();
+    }
+
+    /** Whether the path is no folder. A backup of one file lists like a folder that holds nothing but its namesake. */
+    public boolean isFile() {
+        if (entries.size() != 1 || entries.getFirst().type().equals("directory")) {
+            return false;
+        }
+        String listed = entries.getFirst().path();
+        return path.equals(piece.root())
+                ? listed.equals(RestoreSelection.name(path))
+                        && versions().stream().noneMatch(FoundView.Version::folder)
+                : listed.equals(RestoreSelection.below(piece.root(), path));
+    }
+
+    /** Whether no agent has opened the backup. */
+    public boolean isClosed() {
+        return error != null && error.kind() != ApiException.Kind.NOT_FOUND;
+    }
+
+    /** The entries on this page. */
+    public List<EntryView> rows() {
+        return entries.stream()
+                .filter(entry -> !entry.tellsOfMore())
+                .skip(skip)
+                .limit(RestoreJobPageModel.ROWS)
+                .toList();
+    }
+
+    /** Which of the entries these are. */
+    public String range() {
+        boolean cut = !entries.isEmpty() && entries.getLast().tellsOfMore();
+        return (entries.size() > RestoreJobPageModel.ROWS
+                        ? (skip + 1) + " to " + (skip + rows().size()) + " of "
+                        : "")
+                + (cut ? "more than " : "")
+                + PageFormat.count(entries.size() - (cut ? 1 : 0), "item");
+    }
+
+    /** The page with the next entries; empty on the last. */
+    public String nextLink() {
+        long next = (long) skip + RestoreJobPageModel.ROWS;
+        return next < entries.size() && !entries.get((int) next).tellsOfMore()
+                ? link(path) + "&skip=" + next
+                : "";
+    }
+
+    /** The folders from the backup's root down to the one that the path is in. */
+    public List<String> above() {
+        List<String> folders = new ArrayList<>();
+        for (String at = path;
+                !RestoreSelection.below(piece.root(), at).isEmpty() && folders.size() < 20; ) {
+            at = RestoreSelection.parent(at);
+            folders.addFirst(at);
+        }
+        return folders;
+    }
+
+    /** The page of another path in this backup. */
+    public String link(String other) {
+        return PageLinks.to("/restore", "piece", piece.piece(), "path", other, "via", via);
+    }
+}

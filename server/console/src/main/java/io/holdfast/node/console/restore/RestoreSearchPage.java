@@ -1,0 +1,74 @@
+package io.holdfast.node.console.restore;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first restore step: a file name search and its results. Pure.
+ *
+ * @param client the only one that is searched; empty for all
+ * @param found null before a search, and with an error
+ */
+public record RestoreSearchPage(
+        RestorableClients clients,
+        String pattern,
+        String client,
+        @Nullable FoundView found,
+        @Nullable ApiException error) {
+
+    private static final int DAYS = 90;
+
+    /** The state in a sentence; it never says "nothing" of what was not searched. */
+    public String title() {
+        if (found == null) {
+            return clients.all().isEmpty()
+                    ? "There is nothing to restore yet"
+                    : "What do you want to restore?";
+        }
+        if (found.hits().isEmpty()) {
+            return "Nothing called "
+                    + pattern
+                    + (found.gaps().isEmpty() ? "" : " in what could be searched");
+        }
+        return PageFormat.count(found.paths())
+                + " found"
+                + (found.gaps().isEmpty() ? "" : " in what could be searched");
+    }
+
+    /** The same search at the command line. */
+    public String command() {
+        List<String> words =
+                new ArrayList<>(
+                        client.isEmpty() ? List.of("find") : List.of("find", "--client", client));
+        words.addAll(pattern.startsWith("-") ? List.of("--", pattern) : List.of(pattern));
+        return PageLinks.command(words.toArray(String[]::new));
+    }
+
+    /** The page with the versions of a hit. */
+    public static String link(FoundView.Hit hit) {
+        return PageLinks.to(
+                "/restore", "piece", hit.versions().getFirst().piece(), "path", hit.path());
+    }
+
+    /** An SVG path with a mark for each of the last 90 days that brought a version. */
+    public static String marks(FoundView.Hit hit, Instant now) {
+        return hit.versions().stream()
+                .map(version ->
+                        Math.max(
+                                0,
+                                Duration.between(PageFormat.instant(version.first()), now)
+                                        .toDays()))
+                .filter(days -> days < DAYS)
+                .distinct()
+                .map(days -> "M" + 2 * (DAYS - 1 - days) + " 2h2.5v12h-2.5z")
+                .collect(Collectors.joining());
+    }
+}

@@ -1,0 +1,104 @@
+package io.holdfast.node.console.backups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobSearchApi.Sample;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.standard.Permission;
+import io.holdfast.web.model.DailyStatusChart;
+import io.holdfast.web.model.JobLabels;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class BackupPageControllerTest {
+    private static Row job(String outcome, String message) {
+        return new Row(
+                new UUID(1, 1),
+                "backup",
+                "full",
+                "db1",
+                outcome,
+                Moment.of(0),
+                message,
+                0,
+                new JobView.Progress("send", 1, 0, 0, 0, 0, 0, 0, 0, 1, 60, null),
+                0.25);
+    }
+
+    private static JobPage page(Row job, Sample... samples) {
+        return new JobPage(
+                new JobSearchApi.Course(job, 0, List.of(samples)),
+                new OptionalPageSection<>(null, null),
+                true,
+                Permission.RESTORE::equals);
+    }
+
+    @Test
+    void aRunningJobSaysHowFarAndHowFast() {
+        JobPage page =
+                page(
+                        job("running", ""),
+                        new Sample(0, 0, 0),
+                        new Sample(2000, 5_000_000, 0),
+                        new Sample(3000, 0, 0));
+        assertThat(JobLabels.note(page.job())).isEqualTo("About 25 %, 3 min left");
+        assertThat(page.speeds())
+                .as("an agent that begins anew is not slower than 0")
+                .containsExactly(2.5, 0.0);
+        assertThat(page.canBeCancelled()).as("by who may only restore").isFalse();
+    }
+
+    @Test
+    void onlyWhatIsReachedIsTicked() {
+        assertThat(page(job("one-site", "")).steps())
+                .extracting(JobPage.Step::tone)
+                .containsExactly("good", "good", "good", "wait");
+        JobPage failed = page(job("failed", "The agent did not answer for 30 s"));
+        assertThat(failed.steps()).extracting(JobPage.Step::tone).containsExactly("good", "bad");
+        assertThat(failed.hint().orElseThrow().command()).contains("holdfast-agent@");
+        assertThat(page(job("failed", "Permission denied")).hint().orElseThrow().command())
+                .contains("holdfast-agent@");
+        assertThat(page(job("failed", "Something new")).hint()).isEmpty();
+    }
+
+    @Test
+    void aJobThatFailedAtOnceSendsNobodyToLookForItsLines() {
+        assertThat(page(job("failed", "Source /srv does not exist")).silence())
+                .doesNotContain("keeps them", "without a warning");
+    }
+
+    @Test
+    void aFileNameMakesNoSecondLine() {
+        assertThat(JobPage.shown(new JobView.LogLine("WARNING", "a\nERROR b", "gone")))
+                .isEqualTo("WARNING a?ERROR b: gone\n");
+    }
+
+    @Test
+    void aFilterKeepsTheOthersAndBeginsAtTheTop() {
+        ListFilters query =
+                new ListFilters(
+                        "/jobs", Map.of("q", "a&b", "skip", "50", "days", "-1", "kind", ""));
+        assertThat(query.with("days", 7)).isEqualTo("/jobs?days=7&q=a%26b");
+        assertThat(query.number("days", 1, 30)).isOne();
+    }
+
+    @Test
+    void aTitleClaimsNothingOfForgottenJobs() {
+        var found =
+                new JobSearchApi.Found(List.of(), 0, Map.of("done", 3), List.of(), Moment.of(0));
+        assertThat(new JobsPage(new ListFilters("/jobs", Map.of("days", "30")), found).title())
+                .startsWith("No job failed since ");
+    }
+
+    @Test
+    void aStripSaysWhatItDraws() {
+        assertThat(DailyStatusChart.label("bmb"))
+                .isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
+        assertThat(DailyStatusChart.Day.BOTH.path("bmb")).isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
+    }
+}

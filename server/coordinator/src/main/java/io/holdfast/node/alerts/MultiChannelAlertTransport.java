@@ -1,0 +1,279 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.common.ErrorText;
+import io.holdfast.node.init.AlertSecretCipher;
+import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.pki.Pem;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.channels.UnresolvedAddressException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.slf4j.LoggerFactory;
+
+/** The {@link AlertTransport} for mail, webhooks and programs. Keeps no connection or thread between messages. */
+final class MultiChannelAlertTransport implements AlertTransport {
+    /** How long one letter may take. */
+    static final Duration LIMIT = Duration.ofSeconds(30);
+
+    /** In a node's data folder: certificates that it trusts for alerts, beside those of Java and of the system. */
+    static final String TRUSTED = "alert-ca.pem";
+
+    private static final List<String> OF_SYSTEM =
+            List.of("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt");
+
+    private final String self;
+    private final Path trusted;
+    private final PrivateKey key;
+    private final Duration limit;
+    private final HookRunner hooks;
+
+    MultiChannelAlertTransport(String self, Path data, PrivateKey key, Duration limit) {
+        this.self = self;
+        this.trusted = data.resolve(TRUSTED);
+        this.key = key;
+        this.limit = limit;
+        this.hooks = new HookRunner(data.resolve("hooks"), "node", "alert");
+    }
+
+    @Override
+    public void check(Resource alert) throws IOException {
+        var _ = secret(alert);
+        Optional<String> program = AlertResource.of(alert).program();
+        if (program.isPresent()) {
+            hooks.requireOwn(program.get());
+        }
+    }
+
+    private String secret(Resource alert) throws IOException {
+        if (!AlertResource.of(alert).needsSecret()) {
+            return "";
+        }
+        return AlertSecretCipher.open(alert, self, key)
+                .orElseThrow(() ->
+                        new IOException(
+                                "its password or URL was not encrypted for this node. Set it: "
+                                        + AlertSecretCipher.advice(alert.name())));
+    }
+
+    @Override
+    public Delivery send(Resource resource, AlertMessage letter) throws IOException {
+        AlertResource alert = AlertResource.of(resource);
+        String secret = secret(resource);
+        return switch (alert.via()) {
+            case MAIL -> {
+                AlertResource.Mail mail = alert.mail().orElseThrow();
+                yield mail("mail server " + mail.smtp(), mail, secret, letter);
+            }
+            case WEBHOOK -> post(secret, letter.id(), letter.json());
+            case SLACK -> post(secret, letter.id(), letter.slack());
+            case TEAMS -> post(secret, letter.id(), letter.teams());
+            case PROGRAM -> {
+                hooks.run(
+                        alert.program().orElseThrow(),
+                        limit,
+                        Map.of(
+                                "HOLDFAST_SEVERITY",
+                                letter.severity(),
+                                "HOLDFAST_SUBJECT",
+                                letter.subject(),
+                                "HOLDFAST_TEXT",
+                                letter.text()),
+                        (letter.json().print() + "\n").getBytes(StandardCharsets.UTF_8));
+                yield Delivery.COMPLETE;
+            }
+        };
+    }
+
+    /** To an address of a data owner's choice. It is checked here, once more, so that no caller can forget it. */
+    void deliver(Resource resource, String to, OwnerMessage letter) throws IOException {
+        AlertResource alert = AlertResource.of(resource);
+        String place =
+                alert.allowing(to)
+                        .orElseThrow(() ->
+                                new IOException("the backup team does not allow that address"));
+        if (place.endsWith("/")) {
+            var _ =
+                    post(
+                            to,
+                            letter.id(),
+                            switch (alert.via()) {
+                                case SLACK -> letter.slack();
+                                case TEAMS -> letter.teams();
+                                case MAIL, WEBHOOK, PROGRAM -> letter.json();
+                            });
+            return;
+        }
+        var _ =
+                mail(
+                        "the mail server",
+                        alert.mail().orElseThrow().onlyTo(to),
+                        secret(resource),
+                        letter);
+    }
+
+    private Delivery mail(
+            String server, AlertResource.Mail mail, String secret, OutgoingMessage letter)
+            throws IOException {
+        String password =
+                mail.oauth().isEmpty()
+                        ? secret
+                        : inTime(
+                                "the OAuth token endpoint",
+                                secret,
+                                () ->
+                                        OAuthTokenClient.fetch(
+                                                mail.oauth().orElseThrow(), secret, tls()));
+        return inTime(server, password, () -> SmtpSender.send(mail, password, tls(), letter));
+    }
+
+    /** Of the answer only the status is read, and no redirection is followed: either could give the URL away. */
+    private Delivery post(String secret, UUID id, Json body) throws IOException {
+        AlertSecretCipher.Hook hook;
+        try {
+            hook = AlertSecretCipher.Hook.parse(secret);
+        } catch (FormatException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        return inTime(
+                "webhook at " + hook,
+                secret,
+                () -> {
+                    HttpRequest.Builder request =
+                            HttpRequest.newBuilder(hook.url())
+                                    .header("Content-Type", "application/json; charset=utf-8")
+                                    .header("Idempotency-Key", id.toString())
+                                    .POST(HttpRequest.BodyPublishers.ofString(body.print()));
+                    hook.authorization().ifPresent(value -> request.header("Authorization", value));
+                    HttpClient client =
+                            HttpClient.newBuilder()
+                                    .version(HttpClient.Version.HTTP_1_1)
+                                    .sslContext(tls())
+                                    .build();
+                    try {
+                        HttpResponse<InputStream> answer =
+                                client.send(
+                                        request.build(), HttpResponse.BodyHandlers.ofInputStream());
+                        answer.body().close();
+                        if (answer.statusCode() / 100 != 2) {
+                            throw new IOException(
+                                    "it answered with HTTP status " + answer.statusCode());
+                        }
+                        return Delivery.COMPLETE;
+                    } finally {
+                        client.shutdownNow();
+                    }
+                });
+    }
+
+    /** No cause is passed on: a library's words may have the secret in them. */
+    private <T> T inTime(String who, String secret, Callable<T> sending) throws IOException {
+        FutureTask<T> task = new FutureTask<>(sending);
+        Thread.ofVirtual().name("alert-post").start(task);
+        try {
+            return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            throw new IOException(
+                    who
+                            + " did not accept it within "
+                            + limit.toSeconds()
+                            + " s; it may or may not arrive");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the node is stopping");
+        } catch (ExecutionException e) {
+            throw new IOException(
+                    who + ": " + (secret.isEmpty() ? why(e) : why(e).replace(secret, "...")));
+        } finally {
+            task.cancel(true); // an interrupt closes the socket of a virtual thread
+        }
+    }
+
+    private String why(ExecutionException failure) {
+        List<Throwable> causes =
+                Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
+                        .limit(20)
+                        .toList();
+        Predicate<Class<?>> has = type -> causes.stream().anyMatch(type::isInstance);
+        if (has.test(UnknownHostException.class) || has.test(UnresolvedAddressException.class)) {
+            return "its host name cannot be resolved";
+        }
+        if (has.test(ConnectException.class)) {
+            return "the connection was refused";
+        }
+        if (has.test(java.net.ProtocolException.class)) {
+            return "its answer is not valid HTTP"; // and may be an echo of the request
+        }
+        Throwable last = causes.getLast();
+        String said = ErrorText.of(last).strip();
+        return has.test(CertificateException.class)
+                ? "its certificate is not accepted (" + said + "). Add a private CA to " + trusted
+                : said;
+    }
+
+    /** Read for each letter, so that a new certificate needs no restart. */
+    private SSLContext tls() throws IOException, GeneralSecurityException {
+        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init((KeyStore) null);
+        Set<Certificate> roots =
+                new HashSet<>(
+                        List.of(
+                                ((X509TrustManager) trust.getTrustManagers()[0])
+                                        .getAcceptedIssuers()));
+        for (Path file : OF_SYSTEM.stream().map(Path::of).filter(Files::isReadable).toList()) {
+            try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+                roots.addAll(CertificateFactory.getInstance("X.509").generateCertificates(in));
+            } catch (CertificateException e) {
+                LoggerFactory.getLogger(MultiChannelAlertTransport.class)
+                        .warn("Alerts ignore {}: {}", file, e.getMessage());
+            }
+        }
+        if (Files.exists(trusted)) {
+            roots.addAll(Pem.readCertificates(trusted));
+        }
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        for (Certificate root : roots) {
+            store.setCertificateEntry("root-" + store.size(), root);
+        }
+        trust.init(store);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, trust.getTrustManagers(), null);
+        return context;
+    }
+}

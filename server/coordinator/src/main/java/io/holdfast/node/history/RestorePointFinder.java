@@ -1,0 +1,197 @@
+package io.holdfast.node.history;
+
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.RtoCompliance;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.BackupFreshness;
+import io.holdfast.node.view.BackupFreshnessCache;
+import io.holdfast.node.view.HealthChecks;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Computes what each client can be restored to now. Pure; it looks at the newest jobs of the clients that it is asked for. */
+final class RestorePointFinder {
+    /** Clients that need attention, then those without a backup, then at one site only; ties by reliability and criticality. */
+    static final Comparator<HistoryView.Client> WORST_FIRST =
+            Comparator.comparing(HistoryView.Client::retired)
+                    .thenComparing(c -> c.trouble() == null)
+                    .thenComparing(c -> c.newest() != null)
+                    .thenComparing(HistoryView.Client::atBoth)
+                    .thenComparingDouble(c -> c.total().rate().orElse(1))
+                    .thenComparing(c -> !c.critical())
+                    .thenComparing(HistoryView.Client::name);
+
+    private final StateQueries record;
+    private final Predicate<JobRecord> proven;
+    private final boolean forgottenProven;
+    private final Optional<Map<String, ClientPieces>> pieces;
+    private final Map<UUID, Long> atOneSite;
+    private final Map<UUID, Long> gone;
+    private final Set<UUID> lost;
+    private final Function<UUID, Optional<Long>> restorable;
+    private final Map<UUID, RtoCompliance.Measured> restores;
+    private final Map<String, String> troubles = new HashMap<>();
+
+    /**
+     * @param proven whether a job's piece may be shown at both sites
+     * @param forgottenProven the same of all jobs that the cluster state has forgotten
+     * @param pieces by the id of their client; empty when a catalog does not answer
+     * @param heard what this node knows of clients beside the cluster state
+     */
+    RestorePointFinder(
+            StateQueries record,
+            Predicate<JobRecord> proven,
+            boolean forgottenProven,
+            Optional<Map<String, ClientPieces>> pieces,
+            Stream<HealthChecks.Fact> heard,
+            Instant now) {
+        this.record = record;
+        this.proven = proven;
+        this.forgottenProven = forgottenProven;
+        this.pieces = pieces;
+        ClusterState state = record.state();
+        atOneSite =
+                Stream.concat(
+                                state.expiries().stream()
+                                        .filter(e -> !e.isEverywhere())
+                                        .map(ExpiredPiece::client),
+                                state.unprotectedPieces().stream().map(JobRecord::client))
+                        .collect(Collectors.groupingBy(client -> client, Collectors.counting()));
+        lost = state.lostPieces();
+        gone =
+                lost.stream()
+                        .flatMap(id -> state.job(id).stream())
+                        .filter(job -> job.row().isPresent() && !job.isExpired())
+                        .collect(Collectors.groupingBy(JobRecord::client, Collectors.counting()));
+        restorable = BackupFreshness.restorable(state, now);
+        restores = RtoCompliance.measurements(record);
+        for (HealthChecks.Fact fact :
+                Stream.concat(heard, BackupFreshnessCache.of(record, now).stream()).toList()) {
+            HealthChecks.of(List.of(fact), now.toEpochMilli() * 1000)
+                    .forEach(need -> troubles.putIfAbsent(need.subject(), need.what()));
+        }
+    }
+
+    private record Point(long micros, boolean atBoth, long bytes) {}
+
+    HistoryView.Client of(
+            StateQueries.Client client, DailyOutcomeTotals.Line sums, Optional<Site> silent) {
+        ClientResource view = client.view();
+        Optional<ClientPieces> listed =
+                pieces.map(all ->
+                        all.getOrDefault(
+                                client.id().toString(), ClientPieces.getDefaultInstance()));
+        Optional<Point> newest =
+                restorable.apply(client.id()).flatMap(began -> newest(client.id(), began, listed));
+        long points =
+                listed.map(l -> Math.max(0, l.getPieces() - gone.getOrDefault(client.id(), 0L)))
+                        .orElse(-1L);
+        long alone =
+                forgottenProven
+                        ? atOneSite.getOrDefault(client.id(), 0L)
+                        : points
+                                - made(client.id())
+                                        .filter(job -> !job.isExpired() && isAtBoth(job))
+                                        .count();
+        // What is newer than the newest good backup lacks something, and is no point to go back to.
+        List<JobRecord> later =
+                newest.stream()
+                        .flatMap(good ->
+                                made(client.id())
+                                        .takeWhile(job -> job.openedMicros() > good.micros()))
+                        .filter(job ->
+                                !job.isExpired() && !job.isGoodBackup() && !lost.contains(job.id()))
+                        .toList();
+        if (points > later.size()) {
+            points -= later.size();
+            alone -= later.stream().filter(job -> !isAtBoth(job)).count();
+        }
+        RtoCompliance.Measured restore = restores.get(client.id());
+        return new HistoryView.Client(
+                client.id(),
+                view.name(),
+                view.group(),
+                record.group(client).policy(),
+                view.critical(),
+                view.retired(),
+                newest.map(p -> Moment.of(p.micros())).orElse(null),
+                newest.filter(Point::atBoth).isPresent(),
+                troubles.get("client " + view.name()),
+                points,
+                Math.clamp(alone, 0L, Math.max(0, points)),
+                newest.map(Point::bytes)
+                        .or(() -> listed.map(ClientPieces::getNewestBytes))
+                        .orElse(-1L),
+                restore == null
+                        ? null
+                        : new HistoryView.Restore(
+                                restore.takes().toMillis() / 1e3, Moment.of(restore.atMicros())),
+                sums.last24h,
+                sums.last7d,
+                sums.total,
+                new String(sums.strip),
+                listed.filter(l -> l.hasTotalBytes() || l.getPieces() == 0)
+                        .map(ClientPieces::getTotalBytes)
+                        .orElse(null),
+                silent.map(Site::word).orElse(null));
+    }
+
+    /** The jobs of a client that have made a piece, newest first. */
+    private Stream<JobRecord> made(UUID client) {
+        return record.state().jobsOf(client).stream().filter(job -> job.row().isPresent());
+    }
+
+    /** @param began when the newest good backup did, which may be forgotten, expired or lost since */
+    private Optional<Point> newest(UUID client, long began, Optional<ClientPieces> listed) {
+        if (made(client).noneMatch(job -> job.openedMicros() == began)) {
+            return listed.isEmpty()
+                    ? Optional.of(new Point(began, forgottenProven, -1))
+                    : forgotten(began, listed.get());
+        }
+        return made(client)
+                .filter(job ->
+                        job.openedMicros() <= began
+                                && job.isGoodBackup()
+                                && !job.isExpired()
+                                && !lost.contains(job.id()))
+                .findFirst()
+                .map(job ->
+                        new Point(job.openedMicros(), isAtBoth(job), job.totals().sourceBytes()))
+                .or(() ->
+                        listed.filter(l ->
+                                        made(client)
+                                                .allMatch(job ->
+                                                        job.openedMicros() > l.getNewestMicros()))
+                                .flatMap(l -> forgotten(began, l)));
+    }
+
+    private Optional<Point> forgotten(long began, ClientPieces listed) {
+        return StateQueries.uuid(listed.getNewestId())
+                .map(piece ->
+                        new Point(
+                                Math.min(began, listed.getNewestMicros()),
+                                forgottenProven && record.state().expiry(piece).isEmpty(),
+                                listed.getNewestBytes()));
+    }
+
+    private boolean isAtBoth(JobRecord job) {
+        return proven.test(job) && record.state().expiry(job.row().orElseThrow().piece()).isEmpty();
+    }
+}

@@ -1,0 +1,154 @@
+package io.holdfast.node.jobs;
+
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.JobView;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Truncates an agent's job reports, so that one client cannot fill the servers' memory, disk or state, or spoil totals. Pure.
+ */
+public final class AgentReportTruncator {
+    /** Longest text of a message, in characters. */
+    static final int MAX_CHARS = 4_000;
+
+    /** Longest line of a report that many agents have a part in, in characters. */
+    static final int MAX_LINE_CHARS = 300;
+
+    /** Most bytes or files: sums of some thousand of them are still numbers. */
+    static final long MAX_COUNT = 1L << 50;
+
+    /** The cluster state keeps these two with each job. */
+    private static final int MAX_METHODS_CHARS = 150;
+
+    private static final int MAX_VERSION_CHARS = 20;
+
+    /** As many as an agent tells of. */
+    private static final int MAX_MOUNTED = 200;
+
+    /** Before what stands among the server's own words, and may come with a command to run. */
+    static final String SAYS = "Its agent says: ";
+
+    private AgentReportTruncator() {}
+
+    /** Wraps an agent's refusal: keeps its message, but drops its advice, which could pass for ours, and its epoch. */
+    public static RemoteException refusal(StatusRuntimeException answer) {
+        RemoteException said = RpcErrors.of(answer);
+        String words = quoted(said.getMessage());
+        return switch (said) {
+            case RemoteException.Refused refused ->
+                    new RemoteException.Refused(refused.code(), words, "", null, answer);
+            case RemoteException.Unavailable unavailable when unavailable.fromServer() ->
+                    new RemoteException.Unavailable(words, answer);
+            case RemoteException.Unavailable _ ->
+                    new RemoteException.Unavailable(unheard(said), answer);
+            case RemoteException.Unknown _ -> new RemoteException.Unknown(unheard(said), answer);
+        };
+    }
+
+    /** Why no connection was made, if that is what a {@link #refusal} was about. */
+    static Optional<String> connectFailure(RemoteException refusal) {
+        return refusal.getCause() instanceof StatusRuntimeException answer
+                        && RpcErrors.of(answer) instanceof RemoteException.Unavailable gone
+                        && !gone.fromServer()
+                ? Optional.of(line(gone.getMessage()))
+                : Optional.empty();
+    }
+
+    /** What a connection says, if it was not the agent after all. */
+    private static String unheard(RemoteException said) {
+        return "No answer from its agent: \"" + line(said.getMessage()).replace('"', '\'') + '"';
+    }
+
+    /** A line about no file could be the server's own. */
+    static LogLine brief(LogLine line) {
+        String message = brief(line.getMessage());
+        return line.toBuilder()
+                .setPath(brief(line.getPath()))
+                .setMessage(line.getPath().isEmpty() ? SAYS + message : message)
+                .build();
+    }
+
+    static Progress brief(Progress progress) {
+        return progress.toBuilder()
+                .setFiles(count(progress.getFiles()))
+                .setBytesRead(count(progress.getBytesRead()))
+                .setBytesNew(count(progress.getBytesNew()))
+                .setBytesStored(count(progress.getBytesStored()))
+                .setPhase(
+                        progress.getPhase().startsWith(JobView.Progress.WAITS)
+                                ? "" // only a node says so
+                                : brief(progress.getPhase()))
+                .build();
+    }
+
+    static Outcome brief(Outcome outcome) {
+        String message = brief(outcome.getMessage());
+        Outcome.Builder brief = outcome.toBuilder().clearSourceFiles();
+        // As many as a client may have sources.
+        outcome.getSourceFilesList().stream()
+                .limit(ClientResource.MOST_SOURCES)
+                .map(files -> Math.clamp(files, -2, MAX_COUNT))
+                .forEach(brief::addSourceFiles);
+        brief.clearMounted()
+                .addAllMounted(
+                        outcome.getMountedList().stream()
+                                .limit(MAX_MOUNTED)
+                                .filter(path -> LogSanitizer.of(path).equals(path))
+                                .toList())
+                .clearUnmounted()
+                .addAllUnmounted(outcome.getUnmountedList().stream().limit(MAX_MOUNTED).toList())
+                .clearHalfRestored()
+                .addAllHalfRestored(
+                        outcome.getHalfRestoredList().stream()
+                                .filter(path -> path.length() <= MAX_CHARS)
+                                .limit(MAX_MOUNTED)
+                                .map(LogSanitizer::of)
+                                .toList());
+        return brief.setMessage(message.isEmpty() ? "" : SAYS + message)
+                .setTotals(brief(outcome.getTotals()))
+                .setSourceBytes(count(outcome.getSourceBytes()))
+                .setFilesTotal(count(outcome.getFilesTotal()))
+                .setFilesUnchanged(count(outcome.getFilesUnchanged()))
+                .setLeftOut(count(outcome.getLeftOut()))
+                .setWarnings(count(outcome.getWarnings()))
+                .setMethods(LogSanitizer.of(outcome.getMethods(), MAX_METHODS_CHARS))
+                .setAgentVersion(LogSanitizer.of(outcome.getAgentVersion(), MAX_VERSION_CHARS))
+                .build();
+    }
+
+    /** Above what any disk holds nothing is counted; an unsigned number may come as a negative one. */
+    public static long count(long number) {
+        return number < 0 ? MAX_COUNT : Math.min(number, MAX_COUNT);
+    }
+
+    private static String brief(String text) {
+        return brief(text, MAX_CHARS);
+    }
+
+    /** One line that says whose it is. */
+    public static String quoted(@Nullable String text) {
+        return SAYS + '"' + line(text).replace('"', '\'') + '"';
+    }
+
+    /** One line of a report; without control characters, which JSON writes six times as long. */
+    public static String line(@Nullable String text) {
+        return brief(String.valueOf(text), MAX_LINE_CHARS);
+    }
+
+    /** In one line: what begins another is read as the server's own word, with a command to run. */
+    private static String brief(String text, int most) {
+        if (text.length() <= most) {
+            return LogSanitizer.of(text);
+        }
+        int end = Character.isHighSurrogate(text.charAt(most - 1)) ? most - 1 : most;
+        return LogSanitizer.of(text.substring(0, end) + "... (" + text.length() + " characters)");
+    }
+}

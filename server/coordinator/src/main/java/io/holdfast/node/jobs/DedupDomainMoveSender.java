@@ -1,0 +1,109 @@
+package io.holdfast.node.jobs;
+
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
+import io.holdfast.agent.proto.v1.CertificatesGrpc;
+import io.holdfast.agent.proto.v1.DomainMove;
+import io.holdfast.agent.proto.v1.TellReply;
+import io.holdfast.agent.proto.v1.TellRequest;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.pki.CertificateChainParser;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Delivers a client's dedup domain move to its agents, and checks their responses. Stateless. */
+public final class DedupDomainMoveSender {
+    private static final Duration ANSWER = Duration.ofSeconds(10);
+
+    private DedupDomainMoveSender() {}
+
+    /** The client's newest move, if that leads to the domain that the client is recorded in. */
+    public static Optional<DomainMove> of(StateQueries lookup, Resource client) {
+        return DedupDomainMoveFields.move(client)
+                .filter(move ->
+                        lookup.client(client.id())
+                                .map(known -> WireCodec.bytes(lookup.key(known).domain()))
+                                .equals(
+                                        Optional.of(
+                                                DomainMoveOrderCrypto.terms(move).getDomain())));
+    }
+
+    /** Why the agent that gave this answer to a move still has the old domain's key, and what to do; empty when it has moved. */
+    public static Optional<ApiException> failure(
+            Resource client, Site site, DomainMove move, TellReply reply) {
+        String enrol = "holdfast client enrol " + client.name() + " --site " + site.word();
+        String behind =
+                "The agent of "
+                        + client.name()
+                        + " lacks the key of dedup domain "
+                        + ClientResource.of(client).domainKey()
+                        + ", and makes no backup: ";
+        if (reply.getDomain().isEmpty()) {
+            // An agent of 0.2 does not tell its domain. It has the new one only if it was enrolled
+            // after the move.
+            return AgentPublicKey.of(client, site)
+                    .flatMap(recorded -> DomainMoveOrderCrypto.slotFor(move, recorded.key()))
+                    .map(_ ->
+                            new ApiException(
+                                    ApiException.Kind.REFUSED,
+                                    behind + "it is older than 0.3",
+                                    "Upgrade the agent, or give it the key with: " + enrol));
+        }
+        return reply.getDomain().equals(DomainMoveOrderCrypto.terms(move).getDomain())
+                ? Optional.empty()
+                : Optional.of(
+                        new ApiException(
+                                ApiException.Kind.REFUSED,
+                                behind + AgentReportTruncator.line(reply.getMoveRefused()),
+                                "Give it the key with: " + enrol));
+    }
+
+    /**
+     * Makes sure that the agent of a backup has followed its client's move, if there is one.
+     *
+     * @throws ApiException when the agent cannot follow it
+     */
+    static void before(JobRecord job, StateQueries lookup, NodeRpcClients peers)
+            throws RemoteException {
+        Optional<Resource> client =
+                lookup.state()
+                        .resource(job.client())
+                        .map(r -> r.resource())
+                        .filter(_ -> job.kind().equals("backup"));
+        Optional<DomainMove> move = client.flatMap(resource -> of(lookup, resource));
+        if (move.isEmpty()) {
+            return;
+        }
+        TellReply reply;
+        try {
+            reply =
+                    CertificatesGrpc.newBlockingStub(
+                                    peers.agent(JobPlanner.agentOf(lookup, job), job.client())
+                                            .getChannel())
+                            .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
+                            .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                            .tell(TellRequest.newBuilder().setMove(move.get()).build());
+        } catch (StatusRuntimeException e) {
+            throw AgentReportTruncator.refusal(e);
+        }
+        Site site =
+                ClientResource.of(client.orElseThrow()).drAddress().isPresent()
+                        ? lookup.state().epoch().site()
+                        : Site.LOCAL;
+        Optional<ApiException> failure = failure(client.orElseThrow(), site, move.get(), reply);
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
+    }
+}

@@ -1,0 +1,353 @@
+package io.holdfast.node.jobs;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.orders.SettingsPieceCodec;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.agent.proto.v1.ReadSettingsReply;
+import io.holdfast.agent.proto.v1.ReadSettingsRequest;
+import io.holdfast.agent.proto.v1.SettingsPiece;
+import io.holdfast.agent.proto.v1.WriteSettingsReply;
+import io.holdfast.agent.proto.v1.WriteSettingsRequest;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TagRule;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.client.StorageTarget;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Backs up and restores one device's settings. Devices are too small to contact a storage service, so this node relays the piece's
+ * three encrypted frames. Blocks; thread-safe.
+ */
+public final class DeviceSettingsJobRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(DeviceSettingsJobRunner.class);
+
+    private final NodeRpcClients peers;
+    private final DeviceConnection.Factory dial;
+    private final JobProgressTracker journal;
+    private final SecurityAlarmSink alarms;
+
+    DeviceSettingsJobRunner(
+            NodeRpcClients peers, JobProgressTracker journal, SecurityAlarmSink alarms) {
+        this.peers = peers;
+        this.dial = DeviceConnection.over(peers);
+        this.journal = journal;
+        this.alarms = alarms;
+    }
+
+    /** Whether a job reads or writes a device's settings. */
+    static boolean isOf(JobRecord job) {
+        Job.Pair pair = job.job().pairs().getFirst();
+        return SettingsPieceCodec.isNamedBy(
+                job.kind().equals("backup") ? pair.input() : pair.output());
+    }
+
+    /**
+     * Does the job, and says how it ended, as an agent would.
+     *
+     * @throws RemoteException when the device has refused or is silent, or this node is overtaken
+     */
+    Outcome run(StateQueries lookup, JobRecord job) throws RemoteException {
+        try (DeviceConnection line = dial.to(JobPlanner.agentOf(lookup, job), job.client())) {
+            return job.kind().equals("backup")
+                    ? backUp(lookup, job, line)
+                    : restore(lookup, job, line);
+        }
+    }
+
+    /** Refuses a parameter that the job would not follow, or that says something else than its piece. */
+    private static void requireFollowed(Identifier identifier, CatalogRecord piece) {
+        for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
+            boolean followed =
+                    switch (param) {
+                        case Identifier.Param.KeyValue(String key, String value)
+                                when key.equals("catalog") ->
+                                value.equals(piece.originCatalog());
+                        case Identifier.Param.KeyValue(String key, String value)
+                                when key.equals("piece") ->
+                                value.equals(piece.piece().toString());
+                        case Identifier.Param.KeyValue _ -> false;
+                        case Identifier.Param.Positional(String word) ->
+                                identifier.method().equals("WRITE")
+                                        && List.of("dry-run", "overwrite").contains(word);
+                    };
+            if (!followed) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "Refused "
+                                + identifier
+                                + ": settings are read and replaced as a whole, and '"
+                                + param.value()
+                                + "' does not fit that",
+                        "Beside SETTINGS it may have catalog:"
+                                + piece.originCatalog()
+                                + ", and a restore piece:ID and dry-run");
+            }
+        }
+    }
+
+    private Outcome backUp(StateQueries lookup, JobRecord job, DeviceConnection line)
+            throws RemoteException {
+        JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
+        CatalogRecord ordered =
+                WireCodec.record(
+                        JobPlanner.pieceOf(job.job()).orElseThrow(), order.getBackup().getFields());
+        requireFollowed(Identifier.parse(order.getInput()), ordered);
+        journal.attach(job.id(), order.getInput(), order.getOutput());
+        ReadSettingsReply reply =
+                line.read(
+                        ReadSettingsRequest.newBuilder()
+                                .setIdentifier(order.getInput())
+                                .setJob(order.getJob())
+                                .setPiece(order.getBackup().getPiece())
+                                .setFields(order.getBackup().getFields()));
+        Client client = JobPlanner.clientOf(lookup, job);
+
+        Optional<String> lie = lie(client.view(), reply.getTag());
+        if (lie.isPresent()) {
+            return falseReport(client, lie.get());
+        }
+        PieceHeader header;
+        try {
+            header =
+                    SettingsPieceCodec.requireOrdered(
+                            reply.getPiece(),
+                            reply.getTag(),
+                            ordered,
+                            job.id(),
+                            lookup.key(client).domain());
+        } catch (StoreException.Corrupt e) {
+            return falseReport(
+                    client,
+                    "The device has sent a different backup than requested: "
+                            + AgentReportTruncator.line(e.getMessage()));
+        }
+        Endpoint storage = Identifier.parse(order.getOutput()).endpoint();
+        try {
+            store(peers.storage(storage), reply.getPiece());
+        } catch (RemoteException e) {
+            return failed("Storage " + storage + " has not taken the settings", e);
+        }
+        long bytes = header.record().sizeBytes();
+        journal.line(
+                job.id(), LogLine.newBuilder().setPath("tag").setMessage(reply.getTag()).build());
+        return Outcome.newBuilder()
+                .setState(Outcome.State.COMPLETED)
+                .setPieceHeader(WireCodec.bytes(header.id()))
+                .setRoot(WireCodec.bytes(header.root()))
+                .setSourceBytes(bytes)
+                .setFilesTotal(1)
+                .setTotals(
+                        Progress.newBuilder()
+                                .setFiles(1)
+                                .setBytesRead(bytes)
+                                .setBytesNew(bytes)
+                                .setBytesStored(reply.getPiece().getSerializedSize()))
+                .build();
+    }
+
+    /** Why what a device calls its tag cannot be believed; empty when it can. */
+    static Optional<String> lie(ClientResource client, String tag) {
+        try {
+            var _ = TagRule.requireTag(tag);
+        } catch (FormatException e) {
+            return Optional.of("The device reported an invalid tag: expected " + e.expected());
+        }
+        return client.tag()
+                .filter(recorded -> !recorded.equals(tag))
+                .map(recorded ->
+                        "The device reports the tag '"
+                                + tag
+                                + "', but '"
+                                + recorded
+                                + "' is configured");
+    }
+
+    private Outcome falseReport(Client client, String message) {
+        alarms.raise("client " + client.view().name(), SecurityAlarmSink.FALSE_REPORT, message);
+        return Outcome.newBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
+    }
+
+    /** A failure of a storage or a catalog. */
+    private static Outcome failed(String what, RemoteException e) throws RemoteException {
+        if (e instanceof RemoteException.Refused refused && refused.stale()) {
+            throw e;
+        }
+        return Outcome.newBuilder()
+                .setState(Outcome.State.FAILED)
+                .setMessage(
+                        what + ": " + e.getMessage() + ". Run the job again; see: holdfast status")
+                .build();
+    }
+
+    private Outcome restore(StateQueries lookup, JobRecord job, DeviceConnection line)
+            throws RemoteException {
+        UUID id = JobPlanner.pieceOf(job.job()).orElseThrow();
+        JobOrder order;
+        SettingsPiece piece;
+        try {
+            CatalogRow row = peers.catalogRow(lookup, id);
+            order =
+                    JobPlanner.restoreOrder(
+                            lookup, job, row.record(), row.header(), peers.context());
+            requireFollowed(Identifier.parse(order.getOutput()), row.record());
+            piece = fetch(peers, lookup, row);
+        } catch (RemoteException e) {
+            return failed("Backup " + id + " cannot be read", e);
+        }
+        journal.attach(job.id(), order.getInput(), order.getOutput());
+        boolean dryRun = order.getRestore().getDryRun();
+        WriteSettingsRequest.Builder request =
+                WriteSettingsRequest.newBuilder()
+                        .setIdentifier(order.getOutput())
+                        .setPiece(piece)
+                        .setDryRun(dryRun);
+        if (order.getRestore().hasGrant()) {
+            request.setGrant(order.getRestore().getGrant());
+        }
+        WriteSettingsReply reply = line.write(request);
+        long settings = AgentReportTruncator.count(reply.getSettings());
+        return Outcome.newBuilder()
+                .setState(Outcome.State.COMPLETED)
+                .setMessage(
+                        !reply.getChanged()
+                                ? "The device has these settings already"
+                                : dryRun ? "The device's settings would be replaced" : "")
+                .setFilesTotal(reply.getChanged() ? settings : 0)
+                .setFilesUnchanged(reply.getChanged() ? 0 : settings)
+                .setTotals(
+                        Progress.newBuilder()
+                                .setBytesRead(
+                                        reply.getChanged() && !dryRun ? piece.getData().size() : 0))
+                .build();
+    }
+
+    private static void store(StorageTarget storage, SettingsPiece piece) throws RemoteException {
+        StorageSession session = storage.replicate(UUID.randomUUID());
+        try (StorageClient.PutStream frames = storage.put(session)) {
+            frames.put(piece.getData().toByteArray());
+            frames.put(piece.getRoot().toByteArray());
+            frames.finish();
+            if (!storage.commitPiece(session, piece.getHeader().toByteArray())
+                    .missing()
+                    .isEmpty()) {
+                throw new RemoteException.Unknown("it lacks frames that it has acknowledged", null);
+            }
+        } finally {
+            close(storage, session);
+        }
+    }
+
+    /**
+     * The frames of a device's piece, from where it is kept.
+     *
+     * @throws ApiException REFUSED for another kind of piece
+     */
+    public static SettingsPiece fetch(NodeRpcClients peers, StateQueries lookup, CatalogRow row)
+            throws RemoteException {
+        if (!row.record().optional().containsKey(TagRule.FIELD)) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Backup " + row.piece() + " holds no settings of a device",
+                    "Choose another one; see: holdfast backups");
+        }
+        Identifier input =
+                JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
+        Endpoint near = lookup.physicalToRead(input, row.piece()).endpoint();
+        Optional<Endpoint> far =
+                Stream.of(Site.LOCAL, Site.DR)
+                        .flatMap(site -> NodeRpcClients.storageAt(lookup, input, site).stream())
+                        .filter(at -> !at.equals(near))
+                        .findFirst();
+        return fetch(peers.storage(near), far.map(peers::storage), row.header());
+    }
+
+    /** A storage fetches nothing for a node: what is damaged there, or lies with a silent member of its pool, is read from afar. */
+    static SettingsPiece fetch(StorageTarget near, Optional<StorageTarget> far, ChunkId piece)
+            throws RemoteException {
+        try {
+            return fetch(near, piece);
+        } catch (RemoteException.Refused e) {
+            if (far.isEmpty()
+                    || e.code() != ErrorDetail.Code.NOT_FOUND
+                            && e.code() != ErrorDetail.Code.CORRUPT) {
+                throw e;
+            }
+            try {
+                return fetch(far.get(), piece);
+            } catch (RemoteException too) {
+                e.addSuppressed(too);
+                throw e;
+            }
+        }
+    }
+
+    private static SettingsPiece fetch(StorageTarget storage, ChunkId piece)
+            throws RemoteException {
+        StorageSession session = storage.replicate(UUID.randomUUID());
+        try {
+            byte[] header = storage.read(session, piece);
+            byte[] root = storage.read(session, child(header));
+            return SettingsPiece.newBuilder()
+                    .setHeader(ByteString.copyFrom(header))
+                    .setRoot(ByteString.copyFrom(root))
+                    .setData(ByteString.copyFrom(storage.read(session, child(root))))
+                    .build();
+        } finally {
+            close(storage, session);
+        }
+    }
+
+    private static ChunkId child(byte[] frame) throws RemoteException {
+        try {
+            List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
+            if (children.size() != 1) {
+                throw new StoreException.Corrupt(
+                        "a frame of it names " + children.size() + " others");
+            }
+            return children.getFirst();
+        } catch (StoreException.Corrupt e) {
+            throw new RemoteException.Unknown(
+                    "The storage's answer is not a settings backup: " + e.getMessage(), e);
+        }
+    }
+
+    private static void close(StorageTarget storage, StorageSession session) {
+        try {
+            storage.closeSession(session);
+        } catch (RemoteException e) {
+            LOG.info(
+                    "Session {} is left to the storage, which ends idle ones: {}",
+                    session.id(),
+                    e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,529 @@
+package io.holdfast.node.methods;
+
+import io.grpc.Context;
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.PackageFileStore;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.PushReply;
+import io.holdfast.agent.proto.v1.PushRequest;
+import io.holdfast.agent.proto.v1.QueryReply;
+import io.holdfast.agent.proto.v1.QueryRequest;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.proto.v2.Part;
+import io.holdfast.common.ErrorText;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.api.MethodApi.Check;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Pushes methods to agents: before each job, on request, and automatically. One node per site checks all its site's agents hourly
+ * and when a statement or client changes, so DR stand-ins have their methods before a disaster. Without statements, no agent is
+ * contacted. Thread-safe.
+ */
+public final class MethodPushService implements MethodApi, JobRunner.Preparation, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MethodPushService.class);
+    private static final Duration ROUND = Duration.ofSeconds(2);
+    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration EVERY = Duration.ofHours(1);
+    private static final Duration SOON = Duration.ofMinutes(1);
+    private static final Duration TO_ANSWER = Duration.ofSeconds(30);
+
+    /** With the last part, an agent unpacks up to a gigabyte. */
+    private static final Duration TO_INSTALL = Duration.ofMinutes(2);
+
+    private static final int AT_ONCE = 16;
+
+    /** The other nodes, as this one sees them now. */
+    public interface Peers {
+        /** Those that answer and keep packages. */
+        List<MethodApi> others();
+
+        /** Whether this node is the one that looks after the agents of its site. */
+        boolean looksAfterAgents();
+    }
+
+    /** An agent's last round, with the statements and the client of that time. */
+    private record LastRound(String digest, long clientVersion, Instant at, Duration pause) {
+        /** A clock that was set back puts no round off. */
+        boolean isOld(Instant now) {
+            return Duration.between(at, now).abs().compareTo(pause) >= 0;
+        }
+    }
+
+    private record Key(UUID client, String method) {}
+
+    private final String node;
+    private final Site site;
+    private final String location;
+    private final Supplier<ClusterState> record;
+    private final NodeRpcClients peers;
+    private final Peers fellows;
+    private final InstantSource clock;
+    private final MethodPackageMirror packages;
+    private final Map<UUID, LastRound> visits = new ConcurrentHashMap<>();
+    private final Set<UUID> visiting = ConcurrentHashMap.newKeySet();
+    private final Map<Key, Check> checks = new ConcurrentHashMap<>();
+    private final Map<Key, Check> failures = new ConcurrentHashMap<>();
+    private final Map<UUID, Lock> turns = new ConcurrentHashMap<>();
+    private final Semaphore dialling = new Semaphore(AT_ONCE);
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+    /** That of one node, whose packages lie where the MBR says. */
+    public MethodPushService(
+            NodeConfig config,
+            Mbr mbr,
+            Supplier<ClusterState> record,
+            NodeRpcClients peers,
+            Peers fellows,
+            InstantSource clock) {
+        this.node = config.node();
+        this.site = config.site();
+        this.location = "nodes:" + mbr.methodFolder();
+        this.record = record;
+        this.peers = peers;
+        this.fellows = fellows;
+        this.clock = clock;
+        this.packages =
+                new MethodPackageMirror(
+                        config.data().resolve(mbr.methodFolder()), fellows::others, clock);
+    }
+
+    /** The methods that an agent has built in, or can be brought. */
+    public static Set<String> available(ClusterState state) {
+        Set<String> names = new HashSet<>(Source.BUILT_IN);
+        MethodStatements.in(state).rollouts().values().stream()
+                .filter(rollout -> rollout.current().isPresent() || rollout.next().isPresent())
+                .forEach(rollout -> names.add(rollout.name()));
+        return names;
+    }
+
+    /**
+     * The agents of this site that cannot be brought what is meant for them, by method and client. Not those that are only silent or
+     * busy. Only the node that asks all agents tells it: what another one has seen may be over.
+     */
+    public List<Check> failures() {
+        if (failures.isEmpty() || !fellows.looksAfterAgents()) {
+            return List.of();
+        }
+        StateQueries lookup = StateQueries.in(record.get());
+        Set<String> methods = MethodStatements.in(lookup.state()).rollouts().keySet();
+        failures.keySet()
+                .removeIf(key ->
+                        !methods.contains(key.method())
+                                || lookup.client(key.client())
+                                        .filter(c -> !c.view().retired())
+                                        .flatMap(this::address)
+                                        .isEmpty());
+        return failures.values().stream()
+                .sorted(Comparator.comparing(Check::method).thenComparing(Check::client))
+                .toList();
+    }
+
+    // ---------------------------------------------------------------- one agent
+
+    private MethodPusher.Result push(
+            Client client, Endpoint address, String method, MethodStatements said)
+            throws InterruptedException {
+        MethodPusher.Agent agent =
+                new MethodPusher.Agent() {
+                    @Override
+                    public QueryReply query(QueryRequest.Builder request) {
+                        return peers.agent(address, client.id(), TO_ANSWER)
+                                .query(request.setContext(peers.context()).build());
+                    }
+
+                    @Override
+                    public PushReply push(PushRequest.Builder request) {
+                        return peers.agent(address, client.id(), TO_INSTALL)
+                                .push(request.setContext(peers.context()).build());
+                    }
+                };
+        // One at a time: who came second would send the same bytes, or find the agent restarting.
+        Lock turn = turns.computeIfAbsent(client.id(), _ -> new ReentrantLock());
+        while (!turn.tryLock(1, TimeUnit.SECONDS)) {
+            if (Context.current().isCancelled()) {
+                return new MethodPusher.Result(
+                        Optional.empty(),
+                        Optional.of(MethodPusher.STOPPED),
+                        true,
+                        List.of(),
+                        List.of());
+            }
+        }
+        BooleanSupplier wanted =
+                () ->
+                        !Context.current().isCancelled()
+                                && MethodStatements.in(record.get())
+                                        .rollout(method)
+                                        .equals(said.rollout(method));
+        try {
+            return noted(
+                    client,
+                    method,
+                    said,
+                    new MethodPusher(agent, client.id(), method, said, packages, wanted).run());
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private MethodPusher.Result noted(
+            Client client, String method, MethodStatements said, MethodPusher.Result result) {
+        Key key = new Key(client.id(), method);
+        Check now = check(client, method, result, List.of());
+        Check before = said.rollouts().containsKey(method) ? checks.put(key, now) : null;
+        if (now.problem() == null) {
+            failures.remove(key);
+        } else if (!result.passing() && said.rollouts().containsKey(method)) {
+            failures.put(key, now);
+        }
+        if (result.steps().size() > 1) {
+            LOG.info("Client {}: {}", now.client(), String.join(". ", result.steps()));
+        }
+        if (now.problem() != null && (before == null || !now.problem().equals(before.problem()))) {
+            LOG.info("Client {}, method {}: {}", now.client(), method, now.problem());
+        }
+        return result;
+    }
+
+    private Check check(
+            Client client, String method, MethodPusher.Result result, List<String> steps) {
+        return new Check(
+                client.view().name(),
+                site.word(),
+                method,
+                result.version().orElse(null),
+                result.problem().orElse(null),
+                Moment.of(clock.millis() * 1000),
+                steps);
+    }
+
+    /** The agent itself comes first, because its methods may need the new one. */
+    private static List<String> inOrder(List<String> methods, MethodStatements said) {
+        return Stream.concat(
+                        Stream.of(PackageManifest.AGENT).filter(said.rollouts()::containsKey),
+                        methods.stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Asks for the methods that a client needs, and for those that its agent has besides. A silent one is dialled once. */
+    private Map<String, MethodPusher.Result> pushAll(
+            Client client, Endpoint address, MethodStatements said) throws InterruptedException {
+        Map<String, MethodPusher.Result> results = new LinkedHashMap<>();
+        Deque<String> left = new ArrayDeque<>(inOrder(client.view().methods(), said));
+        while (!left.isEmpty()) {
+            String method = left.removeFirst();
+            if (!results.containsKey(method)) {
+                Optional<MethodPusher.Result> silence =
+                        results.values().stream().filter(r -> r.steps().isEmpty()).findFirst();
+                MethodPusher.Result result =
+                        silence.isPresent()
+                                ? noted(client, method, said, silence.get())
+                                : push(client, address, method, said);
+                results.put(method, result);
+                result.installed().stream().filter(said.rollouts()::containsKey).forEach(left::add);
+            }
+        }
+        if (results.values().stream().noneMatch(MethodPusher.Result::passing)) {
+            // It neither needs nor has the others any more.
+            said.rollouts().keySet().stream()
+                    .filter(method -> !results.containsKey(method))
+                    .forEach(method -> failures.remove(new Key(client.id(), method)));
+        }
+        return results;
+    }
+
+    // ---------------------------------------------------------------- before a job
+
+    /** A job goes on with the version that its agent has, when a newer one cannot be brought. Of several sources, one without its method fails alone. */
+    @Override
+    public void prepare(JobRecord job, Consumer<LogLine> log)
+            throws RemoteException, InterruptedException {
+        MethodStatements said = MethodStatements.in(record.get());
+        StateQueries lookup = StateQueries.in(record.get());
+        Optional<Client> client = lookup.client(job.client()).filter(c -> !c.view().isDevice());
+        if (said.all().isEmpty() || client.isEmpty()) {
+            return;
+        }
+        Job.Pair pair = job.job().pairs().getFirst();
+        Identifier own = job.kind().equals("backup") ? pair.input() : pair.output();
+        for (String method : inOrder(Source.methodsOf(own), said)) {
+            MethodPusher.Result result =
+                    push(client.get(), JobPlanner.agentOf(lookup, job), method, said);
+            if (!said.rollouts().containsKey(method)) {
+                continue; // nothing could be pushed, and the order says what is wrong
+            }
+            result.steps().forEach(step -> log.accept(line(LogLine.Level.INFO, step)));
+            if (result.problem().isEmpty()) {
+                continue;
+            }
+            String problem = "Method " + method + ": " + result.problem().get();
+            if (result.version().isPresent() || method.equals(PackageManifest.AGENT)) {
+                log.accept(line(LogLine.Level.WARNING, problem));
+            } else if (result.passing()) {
+                throw new RemoteException.Unavailable(problem, null);
+            } else if (Source.several(own).size() > 1) {
+                log.accept(line(LogLine.Level.WARNING, problem));
+            } else {
+                throw new ApiException(
+                        ApiException.Kind.REFUSED, problem, "See: holdfast method show " + method);
+            }
+        }
+    }
+
+    private static LogLine line(LogLine.Level level, String message) {
+        return LogLine.newBuilder().setLevel(level).setMessage(message).build();
+    }
+
+    // ---------------------------------------------------------------- by itself
+
+    /** Begins to look after this node's packages, and the agents of its site. */
+    public void start(IdleBackoff backoff) {
+        if (site != Site.WITNESS) {
+            every(backoff, () -> packages.level(MethodStatements.in(record.get()).packages()));
+            every(backoff, this::round);
+        }
+    }
+
+    private void every(IdleBackoff backoff, Callable<?> round) {
+        threads.execute(() -> {
+            while (true) {
+                try {
+                    backoff.rest(ROUND, CALM);
+                    if (record.get().isSeeded()) {
+                        round.call();
+                    }
+                } catch (InterruptedException e) {
+                    return;
+                } catch (Exception e) {
+                    LOG.warn("Method maintenance failed: {}", e.toString());
+                }
+            }
+        });
+    }
+
+    /** @return the visits that it begins */
+    List<Future<?>> round() {
+        ClusterState state = record.get();
+        MethodStatements said = MethodStatements.in(state);
+        if (said.all().isEmpty() || !fellows.looksAfterAgents()) {
+            // When its turn comes again, it asks all anew.
+            visits.clear();
+            failures.clear();
+            return List.of();
+        }
+        visits.keySet().removeIf(id -> state.resource(id).isEmpty());
+        StateQueries lookup = StateQueries.in(state);
+        List<Future<?>> begun = new ArrayList<>();
+        for (Client client : lookup.clients()) {
+            long version = state.resource(client.id()).orElseThrow().version();
+            LastRound last = visits.get(client.id());
+            boolean due =
+                    last == null
+                            || !last.digest().equals(said.digest())
+                            || last.clientVersion() != version
+                            || last.isOld(clock.instant());
+            Optional<Endpoint> address =
+                    address(client).filter(_ -> due && !client.view().retired());
+            if (address.isPresent() && visiting.add(client.id())) {
+                begun.add(threads.submit(() -> visit(client, address.get(), version)));
+            }
+        }
+        return begun;
+    }
+
+    /** Where a client's agent of this site listens. A device takes no packages. */
+    private Optional<Endpoint> address(Client client) {
+        return (site == Site.DR ? client.view().drAddress() : Optional.of(client.view().address()))
+                .filter(_ -> site != Site.WITNESS && !client.view().isDevice());
+    }
+
+    private void visit(Client client, Endpoint address, long version) {
+        try {
+            dialling.acquire();
+            try {
+                MethodStatements said =
+                        MethodStatements.in(record.get()); // of now: the wait may have been long
+                visits.put(
+                        client.id(), new LastRound(said.digest(), version, clock.instant(), SOON));
+                if (pushAll(client, address, said).values().stream()
+                        .noneMatch(MethodPusher.Result::passing)) {
+                    visits.put(
+                            client.id(),
+                            new LastRound(said.digest(), version, clock.instant(), EVERY));
+                }
+            } finally {
+                dialling.release();
+            }
+        } catch (InterruptedException e) {
+            // Closed.
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "Client {} was not asked for its methods: {}",
+                    client.view().name(),
+                    e.toString());
+        } finally {
+            visiting.remove(client.id());
+        }
+    }
+
+    // ---------------------------------------------------------------- asked from outside
+
+    @Override
+    public Repository methods(@Nullable String name) {
+        StateQueries lookup = StateQueries.in(record.get());
+        checks.keySet()
+                .removeIf(key ->
+                        lookup.client(key.client()).filter(c -> !c.view().retired()).isEmpty());
+        return new Repository(
+                node,
+                location,
+                MethodStatements.in(lookup.state()).packages().stream()
+                        .map(MethodRollout.Item::sha256)
+                        .filter(packages.folder()::has)
+                        .toList(),
+                checks.values().stream()
+                        .filter(c -> name == null ? c.problem() != null : c.method().equals(name))
+                        .toList());
+    }
+
+    @Override
+    public Part packagePart(PartAt place) {
+        Path file = packages.folder().file(place.sha256());
+        try {
+            String content =
+                    Base64.getEncoder().encodeToString(PackageFileStore.part(file, place.offset()));
+            return new Part(place.sha256(), Files.size(file), place.offset(), content);
+        } catch (IOException e) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND,
+                    "Node " + node + " has no package " + place.sha256(),
+                    "Ask another node");
+        }
+    }
+
+    @Override
+    public Received uploadPackage(Part part) {
+        try {
+            if (part.offset() == 0) {
+                packages.prove(part.sha256());
+            }
+            byte[] content = Base64.getDecoder().decode(part.content());
+            return new Received(
+                    packages.folder().receive(part.sha256(), part.bytes(), part.offset(), content));
+        } catch (IllegalArgumentException | StoreException.Corrupt e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Node " + node + " refuses a part of a package: " + e.getMessage(),
+                    "Send the package again");
+        } catch (IOException e) {
+            throw new ApiException(
+                    ApiException.Kind.FAILED,
+                    "Node " + node + " cannot save the package: " + ErrorText.of(e),
+                    "Check its disk, then repeat it");
+        }
+    }
+
+    @Override
+    public List<Check> pushMethods(Push push) {
+        Client client = StateQueries.in(record.get()).client(push.client());
+        MethodStatements said = MethodStatements.in(record.get());
+        Endpoint address =
+                address(client)
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.REFUSED,
+                                        "Client "
+                                                + client.view().name()
+                                                + " has no agent that takes methods at site "
+                                                + site.word(),
+                                        "See: holdfast client list"));
+        String name = push.name();
+        if (name != null && !said.rollouts().containsKey(name)) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND,
+                    "Node "
+                            + node
+                            + " knows no package of method '"
+                            + LogSanitizer.of(name, 40)
+                            + "'",
+                    "See: holdfast method list");
+        }
+        try {
+            return (name == null
+                            ? pushAll(client, address, said)
+                            : Map.of(name, push(client, address, name, said)))
+                    .entrySet().stream()
+                            .map(one ->
+                                    check(
+                                            client,
+                                            one.getKey(),
+                                            one.getValue(),
+                                            one.getValue().steps()))
+                            .toList();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ApiException(
+                    ApiException.Kind.UNKNOWN, "Node " + node + " is stopping", "Repeat it");
+        }
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

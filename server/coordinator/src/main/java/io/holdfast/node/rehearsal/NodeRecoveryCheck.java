@@ -1,0 +1,107 @@
+package io.holdfast.node.rehearsal;
+
+import io.holdfast.catalog.CatalogException;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.ErrorText;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.MbrRecoveryKeys;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.node.stores.StateBackupFile;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Optional;
+
+/**
+ * The rehearsal step that checks whether a bare machine could recover this node: its MBR file, the state backup in its store, and
+ * the catalog rebuilt from the store. Servers lack the passphrase; {@code holdfast verify-mbr} checks that.
+ */
+final class NodeRecoveryCheck {
+    private NodeRecoveryCheck() {}
+
+    /** Tells the run what is wrong, and one step. */
+    static void play(NodeConfig node, RehearsalSandbox sandbox, RehearsalRun run)
+            throws IOException, CatalogException, InterruptedException {
+        try {
+            String text = TextFiles.decode(Files.readAllBytes(node.mbr()));
+            var _ =
+                    MbrFormat.parse(
+                            text,
+                            ClusterFolderLayout.readPublicKey(
+                                    node.identity().resolve("cluster-pub.pem")));
+            if (MbrRecoveryKeys.in(text).isEmpty()) {
+                run.gap(
+                        "The MBR "
+                                + node.mbr()
+                                + " has no keys, so no recovery can begin with it. "
+                                + MbrRecoveryKeys.HOW_TO_GET);
+            }
+        } catch (IOException | FormatException e) {
+            run.problem("The MBR " + node.mbr() + " is not usable: " + ErrorText.of(e));
+        }
+        Optional<StateBackupFile> copy =
+                StateBackupFile.read(
+                        new NodeStoreBinding(node).folder(),
+                        ClusterFolderLayout.readClusterKey(node.identity()),
+                        run::problem);
+        if (copy.isEmpty()) {
+            run.problem(
+                    "The store of node "
+                            + node.node()
+                            + " has no copy of the cluster state: nothing could be recovered from it alone");
+            return;
+        }
+        String rows = rows(copy.get().tail().materialize(), node.site(), sandbox, run);
+        run.step(
+                "recovery",
+                "MBR, the store's cluster state of " + copy.get().written() + ", " + rows);
+    }
+
+    /** Tells the run when the store, by this copy of the cluster state, gives less than the catalog has. @return what it gives, for display */
+    static String rows(ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
+            throws IOException, CatalogException, InterruptedException {
+        CatalogRowBuilder rows = new CatalogRowBuilder(copy);
+        long same = 0;
+        for (ChunkStore.TailEntry frame : sandbox.pieces()) {
+            sandbox.requireGoingOn();
+            try {
+                CatalogRowBuilder.Found found =
+                        rows.next(PieceHeader.parse(sandbox.view().read(frame.id())));
+                boolean listed =
+                        sandbox.catalog()
+                                .get(found.row().piece())
+                                .filter(p -> p.row().header().equals(frame.id()))
+                                .isPresent();
+                same += listed && found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND ? 1 : 0;
+            } catch (StoreException.Missing | StoreException.Corrupt e) {
+                run.problem("A recovery could not read the header of a backup: " + e.getMessage());
+            }
+        }
+        ClusterState state = sandbox.tail().materialize();
+        long listed = sandbox.catalog().status().pieces();
+        long elsewhere =
+                state.expiries().stream().filter(e -> !e.isEverywhere() && e.isAt(site)).count()
+                        + state.lostPieces().size();
+        if (same + elsewhere < listed) {
+            run.problem(
+                    "A recovery from this store would list "
+                            + same
+                            + " of the catalog's "
+                            + listed
+                            + " backups. See: holdfast verify");
+        }
+        return same
+                + " of "
+                + listed
+                + " rows from the store"
+                + rows.twins().map(said -> ". " + said).orElse("");
+    }
+}

@@ -1,0 +1,268 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.agent.proto.v1.CollectorStatusReply;
+import io.holdfast.agent.proto.v1.ExplainCost;
+import io.holdfast.agent.proto.v1.ExplainReply;
+import io.holdfast.agent.proto.v1.ExplainRequest;
+import io.holdfast.agent.proto.v1.ExplainTotals;
+import io.holdfast.agent.proto.v1.FateGroup;
+import io.holdfast.agent.proto.v1.FossilRun;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.EndedJobPieces;
+import io.holdfast.chunk.gc.RetentionPlan;
+import io.holdfast.node.api.GcPlanView;
+import io.holdfast.node.api.GcView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.node.stores.StoreGcClients.Response;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.GcRun;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.Epoch;
+import io.holdfast.storage.service.GcClient;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Reports the status of garbage collection and what it would delete. Changes nothing. Thread-safe. */
+final class GcReporter {
+
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
+    private final TombstoneWriter tombstones;
+    private final StoreGcClients collectors;
+    private final GcPreconditions standings;
+
+    GcReporter(
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
+            TombstoneWriter tombstones,
+            StoreGcClients collectors,
+            GcPreconditions standings) {
+        this.log = log;
+        this.peers = peers;
+        this.tombstones = tombstones;
+        this.collectors = collectors;
+        this.standings = standings;
+    }
+
+    /** What each store has marked, and what deletion waits for. */
+    GcView view(List<Response> seen, SurvivingCopyProof holdings, boolean clockJumped) {
+        StateQueries lookup = holdings.lookup();
+        ClusterState state = lookup.state();
+        List<String> waits = new ArrayList<>();
+        if (clockJumped) {
+            waits.add(
+                    "the clock has jumped ahead: nothing expires or is deleted. Correct it; if it is right: holdfast retention confirm-clock");
+        }
+        OptionalLong skew = standings.skew(state, seen);
+        if (skew.isEmpty()) {
+            waits.add("a store does not answer: its clock is not known, so nothing expires");
+        } else if (skew.getAsLong() >= StoreGcClients.MAX_SKEW.toMillis()) {
+            waits.add("clocks disagree by " + skew.getAsLong() / 1_000 + " s: nothing expires");
+        }
+        if (!state.expiries().isEmpty()
+                && standings.abandoned(state).isEmpty()
+                && !standings.noOtherSite(state)
+                && log.protectedIndex() < log.appliedIndex()
+                && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
+            waits.add("the other site has not acknowledged the expiries: nothing is marked");
+        }
+        long kept = state.expiries().stream().filter(e -> !e.isEverywhere()).count();
+        if (kept >= ClusterState.MAX_KEPT_ELSEWHERE) {
+            waits.add(
+                    kept
+                            + " backups are kept by one site alone, the maximum: others stay at both sites");
+        }
+        int nowhere = holdings.nowhere();
+        if (nowhere > 0) {
+            waits.add(
+                    nowhere
+                            + (nowhere == 1 ? " backup is" : " backups are")
+                            + " to be kept by one site alone, and no store has"
+                            + (nowhere == 1 ? " it" : " them")
+                            + ": look for a storage that lost its disk (holdfast storage list)");
+        }
+        return new GcView(
+                seen.stream().map(s -> view(lookup, s)).toList(),
+                state.gcRuns().stream().map(GcReporter::view).toList(),
+                state.expiries().size() - kept,
+                state.holds().size(),
+                state.abandoned().map(a -> a.site().word()).orElse(null),
+                kept,
+                waits);
+    }
+
+    private GcView.Store view(StateQueries lookup, Response seen) {
+        String site = seen.store().site().word();
+        String storage = seen.store().recorded().toString();
+        String endpoint = seen.store().endpoint().toString();
+        if (!seen.reachable()) {
+            return new GcView.Store(
+                    site, storage, endpoint, false, "", 0, 0, List.of(), List.of(seen.problem()));
+        }
+        CollectorStatusReply status = seen.status().orElseThrow();
+        return new GcView.Store(
+                site,
+                storage,
+                endpoint,
+                true,
+                status.getRole(),
+                status.getGraceMillis() / 1_000,
+                status.getSessions(),
+                status.getRunsList().stream().map(GcReporter::view).toList(),
+                GcPreconditions.freezes(standings.standing(lookup, seen.store()), status));
+    }
+
+    private static GcView.Mark view(FossilRun run) {
+        return new GcView.Mark(
+                run.getNumber(),
+                Epoch.decode(run.getEpoch()).toString(),
+                Moment.of(run.getMadeMicros()),
+                run.getSessions(),
+                run.getConfirmedBy() != 0,
+                run.getFrames(),
+                run.getBytes());
+    }
+
+    private static GcView.Run view(GcRun run) {
+        return new GcView.Run(
+                run.id(),
+                run.site().word(),
+                run.storage().toString(),
+                run.work().name(),
+                run.epoch().toString(),
+                run.node(),
+                Moment.of(run.beganMicros()),
+                run.endedMicros() == 0 ? null : Moment.of(run.endedMicros()),
+                run.outcome(),
+                run.reasons(),
+                run.frames(),
+                run.bytes());
+    }
+
+    /** Asks one store why each of its bytes stays or goes. */
+    GcPlanView.Store plan(
+            StateQueries lookup,
+            Response seen,
+            SurvivingCopyProof holdings,
+            List<RetentionService.Decisions> ruled,
+            boolean lasting,
+            long skew) {
+        var store = seen.store();
+        String site = store.site().word();
+        String storage = store.recorded().toString();
+        if (!seen.reachable()) {
+            return new GcPlanView.Store(
+                    site, storage, seen.problem(), 0, 0, List.of(), List.of(), null);
+        }
+        Map<ExpiredPieceRules, List<ChunkId>> fates = new LinkedHashMap<>();
+        Map<UUID, String> reasons = new HashMap<>();
+        for (RetentionService.Decisions one : ruled) {
+            RetentionPlan.Verdict verdict = one.verdict().at(store.site());
+            if (verdict.action() != RetentionPlan.Action.GONE) {
+                fates.computeIfAbsent(
+                                new ExpiredPieceRules(true, verdict.kind()), _ -> new ArrayList<>())
+                        .add(one.row().header());
+                reasons.put(one.row().piece(), verdict.reason());
+            }
+        }
+        Set<UUID> elsewhere = holdings.ofCounterpart(store);
+        for (ExpiredPiece expiry : lookup.state().expiries()) {
+            if (expiry.isAt(store.site())) {
+                ExpiredPieceRules fate =
+                        holdings.fate(
+                                store,
+                                expiry,
+                                elsewhere,
+                                piece -> tombstones.isBuried(store.site(), piece),
+                                lasting);
+                fates.computeIfAbsent(fate, _ -> new ArrayList<>()).add(expiry.header());
+                reasons.put(expiry.piece(), fate.kind() + ": " + expiry.reason());
+            }
+        }
+        ExplainRequest.Builder request =
+                ExplainRequest.newBuilder()
+                        .setOrder(collectors.order(skew))
+                        .setStanding(standings.standing(lookup, store))
+                        .setUnknown(
+                                FateGroup.newBuilder()
+                                        .setStays(true)
+                                        .setReason(
+                                                "no catalog lists it: its job has only just ended,"
+                                                        + " or only the other site knows it;"
+                                                        + " else see: holdfast catalog rebuild --help"));
+        EndedJobPieces ended = StoreGcClients.ended(lookup.state(), collectors.nowMicros());
+        request.addAllEnded(GcClient.proto(ended)).addAllRevoked(GcClient.revoked(ended));
+        fates.forEach((fate, ids) ->
+                request.addGroups(
+                        FateGroup.newBuilder()
+                                .setStays(fate.stays())
+                                .setReason(fate.kind())
+                                .setIds(WireCodec.bytes(ids))));
+        List<ExplainReply> lines = new ArrayList<>();
+        try {
+            peers.collector(store.endpoint()).explain(request, lines::add);
+        } catch (RemoteException e) {
+            return new GcPlanView.Store(
+                    site,
+                    storage,
+                    String.valueOf(e.getMessage()),
+                    0,
+                    0,
+                    List.of(),
+                    List.of(),
+                    null);
+        }
+        return new GcPlanView.Store(
+                site,
+                storage,
+                "",
+                lines.getFirst().getTotals().getFrames(),
+                lines.getFirst().getTotals().getBytes(),
+                lines.stream()
+                        .filter(ExplainReply::hasGroup)
+                        .map(ExplainReply::getGroup)
+                        .map(g ->
+                                new GcPlanView.Group(
+                                        g.getOutcome(), g.getReason(), g.getFrames(), g.getBytes()))
+                        .toList(),
+                lines.stream()
+                        .filter(ExplainReply::hasPiece)
+                        .map(ExplainReply::getPiece)
+                        .map(p -> {
+                            UUID piece = WireCodec.uuid(p.getPiece(), "piece");
+                            return new GcPlanView.Piece(
+                                    piece,
+                                    p.getStays(),
+                                    reasons.getOrDefault(piece, p.getReason()),
+                                    p.getBytes(),
+                                    p.getOwnBytes());
+                        })
+                        .toList(),
+                cost(lines.getFirst().getTotals()));
+    }
+
+    private static GcPlanView.@Nullable Cost cost(ExplainTotals totals) {
+        ExplainCost cost = totals.getCost();
+        return totals.hasCost()
+                ? new GcPlanView.Cost(
+                        cost.getRequests(),
+                        cost.getBytesRead(),
+                        cost.getBytesWritten(),
+                        cost.getBytesFreed())
+                : null;
+    }
+}

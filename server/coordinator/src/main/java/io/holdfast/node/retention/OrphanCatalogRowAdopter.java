@@ -1,0 +1,128 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplicationWaitRules;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.transport.wire.RemoteException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adopts backups that a catalog lists but whose job has no piece in the cluster state, because the leader was lost between the two
+ * writes. Otherwise GC would delete the piece, and its dangling row would block every new catalog and store. This is safe, since
+ * the storage confirmed the piece before the row was written. One lookup per row.
+ */
+final class OrphanCatalogRowAdopter {
+    private static final Logger LOG = LoggerFactory.getLogger(OrphanCatalogRowAdopter.class);
+
+    private OrphanCatalogRowAdopter() {}
+
+    /**
+     * The same for the passive site's rows of revoked clients. Nobody waits for these to arrive, and a row whose job the cluster
+     * state has not got would count as protected in the end. Not before a site that was lost has handed over its own.
+     */
+    static void adoptPassive(RaftClusterStateStore log, NodeRpcClients peers) {
+        StateQueries lookup = StateQueries.in(log.state());
+        if (lookup.state().forcedMicros() != 0) {
+            return;
+        }
+        for (UUID client : new ReplicationWaitRules(lookup.state()).revokedClients()) {
+            CatalogResponses<CatalogPiece> asked =
+                    CatalogResponses.passive(
+                            peers,
+                            lookup,
+                            catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)));
+            adopt(
+                    log,
+                    peers,
+                    asked.found(),
+                    row ->
+                            NodeRpcClients.storageAt(
+                                    lookup, row, lookup.state().epoch().site().peer()));
+            if (!asked.silent().isEmpty()) {
+                return;
+            }
+        }
+    }
+
+    /** Writes those into the cluster state that their store still has. */
+    static void adopt(RaftClusterStateStore log, NodeRpcClients peers, List<CatalogPiece> listed) {
+        StateQueries lookup = StateQueries.in(log.state());
+        adopt(log, peers, listed, row -> Optional.of(lookup.physical(row).endpoint()));
+    }
+
+    private static void adopt(
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
+            List<CatalogPiece> listed,
+            Function<Identifier, Optional<Endpoint>> stores) {
+        for (JobRecord job : unrecorded(log.state(), listed)) {
+            try {
+                Optional<Endpoint> store =
+                        stores.apply(Identifier.parse(job.row().orElseThrow().location()));
+                // The question also takes back the marks that the piece has got.
+                if (store.isPresent()
+                        && peers.storage(store.get())
+                                .holds(job.id(), job.pieceHeader().orElseThrow())) {
+                    log.submit(new StateCommand.PieceRecovered(job, log.lineage()));
+                } else {
+                    LOG.warn(
+                            "Backup {} is listed, and not in its store. See: holdfast expire --help",
+                            job.row().orElseThrow().piece());
+                }
+            } catch (RemoteException | ApiException e) {
+                LOG.info(
+                        "The backup of job {} will be registered later: {}",
+                        job.id(),
+                        e.getMessage());
+            }
+        }
+    }
+
+    /** Their jobs, as the cluster state should have them. Pure. */
+    static List<JobRecord> unrecorded(ClusterState state, List<CatalogPiece> listed) {
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
+        return listed.stream()
+                .filter(piece -> piece.forgotten().isEmpty())
+                .map(CatalogPiece::row)
+                .filter(row -> state.expiry(row.piece()).isEmpty())
+                .filter(row ->
+                        RetentionService.jobOf(row.record())
+                                .filter(id ->
+                                        state.job(id)
+                                                .map(job ->
+                                                        job.state() != JobState.OPEN
+                                                                && !job.state().isComplete())
+                                                .orElseGet(() ->
+                                                        awaited.isRevokedSince(
+                                                                        row.record().client(),
+                                                                        row.record()
+                                                                                .backupTimeMicros())
+                                                                && state.forcedMicros() == 0
+                                                                && !state.isForgotten(id)))
+                                .isPresent())
+                .flatMap(row ->
+                        CatalogRowBuilder.jobOf(
+                                state,
+                                row,
+                                "Stored and listed just before the job was interrupted; its agent's report is lost.")
+                                .stream())
+                .toList();
+    }
+}

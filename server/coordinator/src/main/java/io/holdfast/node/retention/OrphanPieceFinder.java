@@ -1,0 +1,180 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.replication.pool.PoolMemberClient;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.ReplicationWaitRules;
+import io.holdfast.replication.state.StateCommand;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds complete pieces in a store that neither a catalog nor a job refers to. They remain GC roots, since a catalog can lose rows;
+ * only an operator can expire them.
+ */
+final class OrphanPieceFinder {
+    private static final Logger LOG = LoggerFactory.getLogger(OrphanPieceFinder.class);
+
+    private OrphanPieceFinder() {}
+
+    /**
+     * What a client has that the active site does not list.
+     *
+     * @param frames that no catalog of either site lists
+     * @param elsewhere rows of the passive site, whose pieces no store of the active one has
+     */
+    record Found(List<PieceHeader> frames, List<CatalogRow> elsewhere) {}
+
+    /** Looks in the stores that answer. All catalogs must, of both sites: one of them may be new. Blocks. */
+    static Found find(NodeRpcClients peers, StateQueries lookup, UUID client) {
+        Set<ChunkId> known = new HashSet<>(headers(CatalogResponses.pieces(peers, lookup).whole()));
+        Map<ChunkId, CatalogRow> elsewhere = new LinkedHashMap<>();
+        passive(peers, lookup, client).stream()
+                .map(CatalogPiece::row)
+                .filter(row -> known.add(row.header()))
+                .forEach(row -> elsewhere.put(row.header(), row));
+        List<PieceHeader> found = new ArrayList<>();
+        for (StoreGcClients.Store store : StoreGcClients.stores(lookup)) {
+            boolean active = store.site() == lookup.state().epoch().site();
+            try {
+                PoolMemberClient storage = peers.member(store.endpoint());
+                for (ChunkId id : storage.pieces()) {
+                    if (active) {
+                        elsewhere.remove(id);
+                    }
+                    Optional<PieceHeader> piece =
+                            known.contains(id) ? Optional.empty() : storage.piece(id);
+                    piece.filter(one -> one.id().equals(id) && known.add(id))
+                            .filter(one -> one.record().client().equals(client))
+                            .ifPresent(found::add);
+                }
+            } catch (IOException e) {
+                LOG.warn(
+                        "The backups at {} were not checked: {}", store.endpoint(), e.getMessage());
+                if (active) {
+                    elsewhere.clear();
+                }
+            }
+        }
+        return new Found(found, List.copyOf(elsewhere.values()));
+    }
+
+    private static List<CatalogPiece> passive(
+            NodeRpcClients peers, StateQueries lookup, UUID client) {
+        return CatalogResponses.passive(
+                        peers,
+                        lookup,
+                        catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)))
+                .whole();
+    }
+
+    private static List<ChunkId> headers(List<CatalogPiece> listed) {
+        return listed.stream().map(one -> one.row().header()).toList();
+    }
+
+    /** Those of the passive site's rows that can be ended: of a revoked client, and never protected. Pure. */
+    static List<CatalogRow> givenUp(
+            List<CatalogRow> elsewhere, ClusterState state, long nowMicros) {
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
+        return elsewhere.stream()
+                .filter(row ->
+                        RetentionService.jobOf(row.record())
+                                .flatMap(state::job)
+                                .filter(job -> job.isUnprotectedPiece() && !awaited.includes(job))
+                                .isPresent())
+                .filter(row -> nowMicros >= RetentionService.lockedUntil(row.record()))
+                .filter(row -> state.holdOn(row.piece(), row.record().client()).isEmpty())
+                .filter(row ->
+                        state.ending(row.piece()).isEmpty() && state.expiry(row.piece()).isEmpty())
+                .toList();
+    }
+
+    /**
+     * Those of some pieces that may end now. A frame that a catalog or the cluster state has come to know since is a backup, and is
+     * taken back; while a catalog is silent, all unlisted ones wait. Blocks.
+     */
+    static List<StateCommand.Expiring> stillToEnd(
+            RaftClusterStateStore log, NodeRpcClients peers, List<StateCommand.Expiring> due) {
+        Map<Boolean, List<StateCommand.Expiring>> unlisted =
+                due.stream()
+                        .collect(
+                                Collectors.partitioningBy(one ->
+                                        one.piece().equals(ExpiredPiece.ofUnlisted(one.header()))));
+        List<StateCommand.Expiring> frames = unlisted.getOrDefault(true, List.of());
+        List<StateCommand.Expiring> ending =
+                new ArrayList<>(unlisted.getOrDefault(false, List.of()));
+        StateQueries lookup = StateQueries.in(log.state());
+        try {
+            Set<ChunkId> known = new HashSet<>();
+            for (UUID client :
+                    frames.stream().map(StateCommand.Expiring::client).distinct().toList()) {
+                known.addAll(headers(CatalogResponses.pieces(peers, lookup, client).whole()));
+                known.addAll(headers(passive(peers, lookup, client)));
+                log.state().jobsOf(client).forEach(job -> job.pieceHeader().ifPresent(known::add));
+            }
+            for (StateCommand.Expiring frame : frames) {
+                if (known.contains(frame.header())) {
+                    log.submit(
+                            new StateCommand.TakeBack(
+                                    List.of(frame.piece()),
+                                    "retention",
+                                    "it is known as a backup by now"));
+                } else {
+                    ending.add(frame);
+                }
+            }
+        } catch (ApiException e) {
+            LOG.info("Backups that no catalog listed will expire later: {}", e.getMessage());
+        }
+        // The questions took time, in which one may have been taken back.
+        ClusterState now = log.state();
+        return ending.stream().filter(one -> now.ending(one.piece()).isPresent()).toList();
+    }
+
+    /**
+     * Those of them that can be ended, and have not been. What a job that the cluster state knows has left is reported, or goes by
+     * itself; one that it never heard of may still be handed over by a site that was lost. Pure.
+     *
+     * @param state read after they were found
+     */
+    static List<StateCommand.Expiring> toEnd(
+            List<PieceHeader> found, ClusterState state, long nowMicros, String why) {
+        return found.stream()
+                .filter(piece -> !piece.part() && state.job(piece.job()).isEmpty())
+                .filter(piece -> state.forcedMicros() == 0 || state.isForgotten(piece.job()))
+                .filter(piece -> nowMicros >= RetentionService.lockedUntil(piece.record()))
+                .filter(piece ->
+                        state.holdOn(piece.record().piece(), piece.record().client()).isEmpty())
+                .map(piece ->
+                        new StateCommand.Expiring(
+                                ExpiredPiece.ofUnlisted(piece.id()),
+                                piece.id(),
+                                piece.record().client(),
+                                Optional.empty(),
+                                why))
+                .filter(one ->
+                        state.ending(one.piece()).isEmpty() && state.expiry(one.piece()).isEmpty())
+                .toList();
+    }
+}

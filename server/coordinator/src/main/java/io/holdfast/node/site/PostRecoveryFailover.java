@@ -1,0 +1,129 @@
+package io.holdfast.node.site;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.modeswitch.SiteState;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Requests;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles the first start of a node recovered from a store. Recovery leaves the cluster state as a closed lineage, plus the
+ * operator's takeover order. This submits that order as a forced failover once a majority of the site responds. The order is
+ * discarded if the node's epoch exceeds the recovery's promise.
+ */
+public final class PostRecoveryFailover implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(PostRecoveryFailover.class);
+    private static final String ORDER = "take-over.json";
+    private static final Duration LOOK = Duration.ofSeconds(1);
+
+    /** Each try takes an epoch, and agents believe only so many. */
+    private static final int TRIES = 10;
+
+    private final Path file;
+    private final SiteStateMachineDriver controller;
+    private final SiteDependencies.PeerReports watch;
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    private PostRecoveryFailover(
+            Path file, SiteStateMachineDriver controller, SiteDependencies.PeerReports watch) {
+        this.file = file;
+        this.controller = controller;
+        this.watch = watch;
+    }
+
+    /** Leaves a record in a node's data folder, as if the node had closed its lineage. */
+    public static void keep(Path data, LogTail tail) throws IOException {
+        LogTailFile.write(
+                Files.createDirectories(data.resolve("site")).resolve("tail-" + tail.lineage()),
+                tail);
+    }
+
+    /** Leaves the order there to take over above an epoch. */
+    public static void order(Path data, Epoch above, String operator, String reason)
+            throws IOException {
+        DurableFile.write(
+                data.resolve(ORDER),
+                Json.object()
+                        .put("above", above.toString())
+                        .put("operator", operator)
+                        .put("reason", reason)
+                        .build()
+                        .pretty()
+                        .getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Carries an order out, on a thread of its own; does nothing where there is none. */
+    public static PostRecoveryFailover begin(
+            Path data, SiteStateMachineDriver controller, SiteDependencies.PeerReports watch)
+            throws IOException {
+        PostRecoveryFailover start =
+                new PostRecoveryFailover(data.resolve(ORDER), controller, watch);
+        if (Files.exists(start.file)) {
+            JsonView order = Json.parse(Files.readString(start.file)).view();
+            Epoch above = Epoch.parse(order.string("above"));
+            Requests.Failover wish =
+                    new Requests.Failover(
+                            true, order.string("operator"), order.string("reason"), null);
+            Thread.ofVirtual().name("recovered-start").start(() -> start.run(above, wish));
+        }
+        return start;
+    }
+
+    private void run(Epoch above, Requests.Failover wish) {
+        LOG.info("This node was recovered: it takes over when a majority of its site answers");
+        try {
+            int tries = 0;
+            while (!closed.await(LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
+                SiteState state = controller.state();
+                if (state.epoch().compareTo(above) > 0) {
+                    Files.delete(file);
+                    return;
+                }
+                long answering =
+                        1
+                                + watch.of(controller.site()).stream()
+                                        .filter(PeerMonitor.PeerStatus::reachable)
+                                        .count();
+                if (state.role() == SiteRole.STANDBY
+                        && answering >= state.config().ownQuorum()
+                        && tries < TRIES) {
+                    takeOver(wish, ++tries);
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("The order {} is carried out, and not removed: {}", file, e.toString());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void takeOver(Requests.Failover wish, int number) {
+        try {
+            LOG.warn("Recovered: active in epoch {}", controller.failover(wish).epoch());
+        } catch (ApiException e) {
+            LOG.error(
+                    "Try {} of {} to take over has failed; a new start tries again: {}",
+                    number,
+                    TRIES,
+                    e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+    }
+}

@@ -1,0 +1,254 @@
+package io.holdfast.node.site;
+
+import io.holdfast.modeswitch.VoterLayout;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.replication.raft.RaftGroupSpec;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftMember;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Manages the members and voters of the active site's Raft group. Runs on the leader, in one thread. */
+public final class RaftMembershipManager {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftMembershipManager.class);
+
+    private final Site site;
+    private final RaftHost raft;
+    private final RaftClusterStateStore log;
+    private final PeerMonitor watch;
+    private final Supplier<Mbr> mbr;
+
+    public RaftMembershipManager(
+            Site site,
+            RaftHost raft,
+            RaftClusterStateStore log,
+            PeerMonitor watch,
+            Supplier<Mbr> mbr) {
+        this.site = site;
+        this.raft = raft;
+        this.log = log;
+        this.watch = watch;
+        this.mbr = mbr;
+    }
+
+    /** Brings every node that is ready into the lineage, in the layout of the active site. */
+    public void adopt() {
+        UUID lineage = log.lineage();
+        Epoch epoch = log.state().epoch();
+        keepStorageNodes(lineage, epoch);
+        // The other site has to hear that the witness leaves, so it does not wait for that one.
+        boolean leaves =
+                mbr.get().leaving().isPresent()
+                        && !RaftGroupMonitor.isStretched(mbr.get(), raft.members(lineage));
+        if (mbr.get().has(Site.WITNESS) && !leaves) {
+            adoptStretched(lineage, epoch);
+            return;
+        }
+        for (PeerMonitor.PeerStatus peer : watch.all()) {
+            Optional<NodeDescription> description = peer.description();
+            if (!peer.reachable()
+                    || peer.node().isStorageNode()
+                    || description.filter(d -> d.site() != Site.WITNESS).isEmpty()
+                    || !log.leads()) {
+                continue;
+            }
+            tryToAdopt(lineage, epoch, peer.node(), description.get());
+        }
+    }
+
+    /** Each listens, with a witness or without, for as long as the MBR lists it. */
+    private void keepStorageNodes(UUID lineage, Epoch epoch) {
+        Predicate<RaftMember> stays = m -> m.voter() || mbr.get().node(m.nodeId()).isPresent();
+        if (log.leads() && !raft.members(lineage).stream().allMatch(stays)) {
+            try {
+                raft.changeMembers(lineage, members -> members.stream().filter(stays).toList());
+            } catch (IOException e) {
+                LOG.info("A node that was removed still listens: {}", e.getMessage());
+            }
+        }
+        for (PeerMonitor.PeerStatus peer : watch.all()) {
+            if (peer.node().isStorageNode() && peer.reachable() && log.leads()) {
+                peer.description().ifPresent(said -> tryToAdopt(lineage, epoch, peer.node(), said));
+            }
+        }
+    }
+
+    private void tryToAdopt(UUID lineage, Epoch epoch, NodeAddress node, NodeDescription said) {
+        try {
+            adopt(lineage, epoch, node, said);
+        } catch (RemoteException e) {
+            LOG.info("Node {} is not adopted yet: {}", node.id(), e.getMessage());
+        } catch (IOException e) {
+            LOG.warn("Node {} is not adopted yet: {}", node.id(), e.getMessage());
+        }
+    }
+
+    private void adopt(UUID lineage, Epoch epoch, NodeAddress node, NodeDescription description)
+            throws IOException {
+        List<RaftMember> now = raft.members(lineage);
+        Optional<RaftMember> member =
+                now.stream().filter(m -> m.nodeId().equals(node.id())).findFirst();
+        boolean belongs =
+                member.isPresent() && member.get().incarnation().equals(description.incarnation());
+        RaftMember next = layout(mbr.get(), site, now, node, description);
+        if (belongs && node.isStorageNode() && isReady(description, epoch)) {
+            reopen(node, description, new RaftGroupSpec(lineage, now), epoch);
+        }
+        if (!isReady(description, epoch) || belongs && (member.get().voter() || !next.voter())) {
+            return;
+        }
+        if (member.isPresent() && !belongs) {
+            LOG.warn("Node {} lost its storage; it is added again as a new member", node.id());
+        }
+        List<RaftMember> members = new ArrayList<>(now);
+        members.removeIf(m -> m.nodeId().equals(node.id()));
+        members.add(next);
+        if (!belongs) {
+            watch.client(node).openLineage(new RaftGroupSpec(lineage, members), epoch, true);
+        }
+        // In one step also for a lost storage: without it, the active site might have no majority.
+        raft.addMember(lineage, next);
+        LOG.info("Node {} is adopted as {}", node.id(), next.voter() ? "voter" : "listener");
+    }
+
+    private boolean isReady(NodeDescription description, Epoch epoch) {
+        boolean ours = description.site() == site;
+        boolean rests =
+                switch (description.state()) {
+                    case "STANDBY", "WITNESS" -> true;
+                    case "ACTIVE", "AWAIT_CONFIRM" -> ours;
+                    default -> false;
+                };
+        return rests
+                && description.admitted()
+                && description.promise().filter(p -> p.compareTo(epoch) <= 0).isPresent();
+    }
+
+    /**
+     * In P3 every node votes, and all that are missing become voters in one step, so that no place has
+     * a majority on the way. Until then the lineage is the own site's, and P2 applies.
+     */
+    private void adoptStretched(UUID lineage, Epoch epoch) {
+        List<RaftMember> now = raft.members(lineage);
+        List<RaftMember> missing = new ArrayList<>();
+        List<NodeAddress> nodes = new ArrayList<>();
+        boolean stretched = RaftGroupMonitor.isStretched(mbr.get(), now);
+        for (PeerMonitor.PeerStatus peer : watch.all()) {
+            if (peer.node().isStorageNode()) {
+                continue;
+            }
+            Optional<NodeDescription> description = peer.description();
+            boolean there =
+                    description.isPresent()
+                            && now.stream()
+                                    .anyMatch(m ->
+                                            m.voter()
+                                                    && m.nodeId().equals(peer.node().id())
+                                                    && m.incarnation()
+                                                            .equals(
+                                                                    description
+                                                                            .get()
+                                                                            .incarnation()));
+            if (there) {
+                if (peer.reachable() && isReady(description.get(), epoch)) {
+                    reopen(peer.node(), description.get(), new RaftGroupSpec(lineage, now), epoch);
+                }
+                continue;
+            }
+            if (peer.reachable() && description.isPresent() && isReady(description.get(), epoch)) {
+                missing.add(
+                        SiteSwitchSteps.member(
+                                peer.node(),
+                                description.get(),
+                                true,
+                                votes(peer.node(), description.get().site())));
+                nodes.add(peer.node());
+            } else if (!stretched) {
+                return; // all or none
+            }
+        }
+        if (missing.isEmpty() || !log.leads()) {
+            return;
+        }
+        List<RaftMember> members = new ArrayList<>(now);
+        missing.forEach(a -> members.removeIf(m -> m.nodeId().equals(a.nodeId())));
+        members.addAll(missing);
+        try {
+            for (NodeAddress node : nodes) {
+                watch.client(node).openLineage(new RaftGroupSpec(lineage, members), epoch, true);
+            }
+            raft.addMembers(lineage, missing);
+            LOG.info("Adopted as voters: {}", missing);
+        } catch (RemoteException e) {
+            LOG.info("Not adopted yet: {}", e.getMessage());
+        } catch (IOException e) {
+            LOG.warn("Not adopted yet: {}", e.getMessage());
+        }
+    }
+
+    /** A node had left the lineage for a fork, and is back: it goes on with the log that it closed. */
+    private void reopen(
+            NodeAddress node, NodeDescription description, RaftGroupSpec spec, Epoch epoch) {
+        if (description.lineage().equals(Optional.of(spec.lineage()))) {
+            return;
+        }
+        try {
+            watch.client(node).openLineage(spec, epoch, true);
+            LOG.info("Node {} is back in lineage {}", node.id(), spec.lineage());
+        } catch (RemoteException e) {
+            LOG.info("Node {} is not back yet: {}", node.id(), e.getMessage());
+        }
+    }
+
+    /** The active site leads, then the other one; the witness when nobody else can. */
+    private int votes(NodeAddress node, Site of) {
+        if (of == Site.WITNESS) {
+            return 0;
+        }
+        return of == site ? 1 + SiteSwitchSteps.priority(mbr.get().nodes(site), node.id()) : 1;
+    }
+
+    /** How a node belongs to a lineage of P2, beside those who do now. */
+    public static RaftMember layout(
+            Mbr mbr,
+            Site site,
+            List<RaftMember> now,
+            NodeAddress node,
+            NodeDescription description) {
+        if (node.isStorageNode()) {
+            return SiteSwitchSteps.member(node, description, false, 0);
+        }
+        if (description.site() == site) {
+            return SiteSwitchSteps.member(
+                    node, description, true, SiteSwitchSteps.priority(mbr.nodes(site), node.id()));
+        }
+        List<RaftMember> others = now.stream().filter(m -> !m.nodeId().equals(node.id())).toList();
+        boolean voter =
+                VoterLayout.passiveMayVote(
+                        mbr.nodes(site.peer()).size(),
+                        voters(mbr, site, others),
+                        voters(mbr, site.peer(), others));
+        return SiteSwitchSteps.member(node, description, voter, 0);
+    }
+
+    private static int voters(Mbr mbr, Site of, List<RaftMember> members) {
+        return (int)
+                members.stream()
+                        .filter(RaftMember::voter)
+                        .filter(m -> mbr.siteOf(m.nodeId()).equals(Optional.of(of)))
+                        .count();
+    }
+}

@@ -1,0 +1,228 @@
+package io.holdfast.node.state;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.modeswitch.TopologyChangeSteps;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.EscrowedFiles;
+import io.holdfast.node.init.MbrRecoveryKeys;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's copy of the MBR: read and verified at the start, rewritten (temporary file, fsync, rename,
+ * fsync of the folder) after each change that was applied. A write that failed is tried again until it
+ * succeeds. Thread-safe.
+ */
+public final class MasterBackupRecordFile implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MasterBackupRecordFile.class);
+    private static final Duration RETRY = Duration.ofSeconds(5);
+
+    private final Path file;
+    private final PrivateKey key;
+    private final Duration retry;
+    private volatile Mbr current;
+    private Mbr written;
+    private String keysLine = "";
+    private boolean keysAreNew;
+    private Consumer<Mbr> onDisk = _ -> {};
+    private @Nullable Thread retrying;
+    private boolean closed;
+
+    private MasterBackupRecordFile(Path file, PrivateKey key, Duration retry, Mbr current) {
+        this.file = file;
+        this.key = key;
+        this.retry = retry;
+        this.current = current;
+        this.written = current;
+    }
+
+    /**
+     * Reads a copy.
+     *
+     * @param identity folder with the cluster's key pair, {@code cluster-key.pem} and {@code
+     *     cluster-pub.pem}
+     * @param cluster whom this node's certificate belongs to
+     * @throws IOException when it is missing, damaged, or not signed by this cluster
+     */
+    public static MasterBackupRecordFile open(Path file, Path identity, UUID cluster)
+            throws IOException {
+        return open(file, identity, cluster, RETRY);
+    }
+
+    /** As above, with the pause between attempts to write. */
+    public static MasterBackupRecordFile open(
+            Path file, Path identity, UUID cluster, Duration retry) throws IOException {
+        if (!Files.isRegularFile(file)) {
+            throw new IOException(
+                    "There is no MBR at "
+                            + file
+                            + ". Copy it from another node, or name the right file with --mbr");
+        }
+        try {
+            String text = TextFiles.decode(Files.readAllBytes(file));
+            Mbr claimed = MbrFormat.parseUnverified(text);
+            if (!claimed.cluster().equals(cluster)) {
+                throw new IOException(
+                        "The MBR "
+                                + file
+                                + " is of cluster "
+                                + claimed.name()
+                                + " ("
+                                + claimed.cluster()
+                                + "), this node's certificate of cluster "
+                                + cluster
+                                + ". Copy the file from another node of the same cluster");
+            }
+            Mbr mbr =
+                    MbrFormat.parse(
+                            text,
+                            ClusterFolderLayout.publicKey(identity.resolve("cluster-pub.pem")));
+            MasterBackupRecordFile opened =
+                    new MasterBackupRecordFile(
+                            file, ClusterFolderLayout.readClusterKey(identity), retry, mbr);
+            opened.carryKeys(MbrRecoveryKeys.in(text), identity);
+            return opened;
+        } catch (FormatException e) {
+            throw new IOException(
+                    "The MBR "
+                            + file
+                            + " is not usable: "
+                            + e.getMessage()
+                            + ". Copy it from another node of the same cluster",
+                    e);
+        }
+    }
+
+    /** The file keeps its keys; where the node's folder has a sealed issuer, they are made of that one. */
+    private synchronized void carryKeys(Optional<MbrRecoveryKeys> had, Path identity) {
+        had.ifPresent(keys -> keysLine = MbrFormat.keysLine(keys.toJson()));
+        Path home = identity.resolveSibling("");
+        if (!Files.isDirectory(ClusterFolderLayout.members(home))) {
+            return;
+        }
+        try {
+            EscrowedFiles issuer = EscrowedFiles.issuer(home);
+            if (had.filter(keys -> keys.issuer().equals(issuer)).isEmpty()) {
+                KeyPair pair =
+                        new KeyPair(
+                                ClusterFolderLayout.readPublicKey(
+                                        identity.resolve("cluster-pub.pem")),
+                                key);
+                keysLine =
+                        MbrFormat.keysLine(
+                                MbrRecoveryKeys.of(
+                                                issuer, current.cluster(), pair, new SecureRandom())
+                                        .toJson());
+                keysAreNew = true;
+                update(current, current.epoch());
+            }
+        } catch (IOException | FormatException e) {
+            LOG.error("The MBR {} gets no keys of the issuer in {}: {}", file, home, e.toString());
+        }
+    }
+
+    public Mbr current() {
+        return current;
+    }
+
+    /** Sets the listener for the MBR on disk, which is called now and after each change. */
+    public synchronized void whenWritten(Consumer<Mbr> told) {
+        onDisk = told;
+        told.accept(written);
+    }
+
+    /**
+     * Takes a changed record over; its file follows, now or when it can be written again. An older one is passed over:
+     * a log is applied again from its beginning, and the sites of that time must not come back.
+     *
+     * @param promise the highest epoch that this node has accepted; see {@link TopologyChangeSteps#hasLost}
+     */
+    public synchronized void update(Mbr next, Epoch promise) {
+        if (next.isOlderThan(current)
+                && !TopologyChangeSteps.hasLost(
+                        current.epoch(),
+                        next.epoch(),
+                        next.revision() > current.revision(),
+                        promise)) {
+            return;
+        }
+        current = next;
+        if (!write() && retrying == null) {
+            retrying = Thread.ofVirtual().name("mbr-retry").start(this::retry);
+        }
+    }
+
+    /** Whether the file holds the newest record. */
+    synchronized boolean isWritten() {
+        return !keysAreNew && Objects.equals(written, current); // mostly the very same
+    }
+
+    private synchronized boolean write() {
+        if (isWritten()) {
+            return true;
+        }
+        try {
+            DurableFile.writePrivate(
+                    file,
+                    (MbrFormat.print(current, key) + keysLine).getBytes(StandardCharsets.UTF_8));
+            keysAreNew = false;
+        } catch (IOException e) {
+            LOG.error(
+                    "The MBR file {} was not rewritten and is older than"
+                            + " the cluster state; it is tried again every {} s: {}",
+                    file,
+                    retry.toSeconds(),
+                    e.toString());
+            return false;
+        }
+        written = current;
+        onDisk.accept(written);
+        return true;
+    }
+
+    private void retry() {
+        try {
+            while (true) {
+                Thread.sleep(retry);
+                synchronized (this) {
+                    if (closed) {
+                        return;
+                    }
+                    if (write()) {
+                        LOG.info("The MBR file {} is up to date again", file);
+                        retrying = null;
+                        return;
+                    }
+                }
+            }
+        } catch (InterruptedException e) {
+            LOG.debug("no further attempt to write {}", file);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (retrying != null) {
+            retrying.interrupt();
+        }
+    }
+}

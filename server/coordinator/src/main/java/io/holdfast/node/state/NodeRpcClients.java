@@ -1,0 +1,298 @@
+package io.holdfast.node.state;
+
+import io.grpc.ManagedChannel;
+import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.catalog.CatalogClient;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.replication.pool.PoolMemberClient;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.PoolClient;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageTarget;
+import io.holdfast.storage.client.StoredPiece;
+import io.holdfast.storage.service.GcClient;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.security.PublicKey;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * This node's RPC clients for agents, storages and catalogs. Whoever answers must have the certificate of the client, or of the
+ * node that the MBR has at that host: an address proves nothing. Every call carries the epoch that this node has accepted at that
+ * moment. Thread-safe.
+ */
+public final class NodeRpcClients implements AutoCloseable {
+    /** Agents tell of one thing at a time; whoever owns one must not fill this process' memory. */
+    private static final int MAX_AGENT_MESSAGE = 1 << 20;
+
+    /** In no certificate. */
+    private static final String NOBODY = "(no node of the MBR)";
+
+    private final TlsMaterial tls;
+    private final Supplier<Epoch> epoch;
+    private final Supplier<Mbr> mbr;
+    private final ChannelCache channels;
+    private final SecurityAlarmSink alarms;
+    private final InstantSource clock;
+    private volatile Supplier<ClusterState> record = ClusterState::empty;
+
+    /** @param alarms notified when somebody else answers than was meant */
+    public NodeRpcClients(
+            TlsMaterial tls,
+            Supplier<Epoch> epoch,
+            Supplier<Mbr> mbr,
+            SecurityAlarmSink alarms,
+            InstantSource clock) {
+        this.clock = clock;
+        this.tls = tls;
+        this.epoch = epoch;
+        this.mbr = mbr;
+        this.alarms = alarms;
+        this.channels = new ChannelCache(tls, alarms);
+    }
+
+    /** Sets the source of the pool maps. */
+    public void follows(Supplier<ClusterState> state) {
+        record = state;
+    }
+
+    public RequestContext context() {
+        return WireCodec.context(tls.identity().cluster(), epoch.get());
+    }
+
+    /** Lets an agent do with a storage what the job's plan says, in this node's name. */
+    public Ticket ticket(TicketBody.Builder body, Endpoint storage) {
+        return JobTickets.sign(
+                body.setCluster(WireCodec.bytes(tls.identity().cluster()))
+                        .setEpoch(epoch.get().encoded())
+                        .setStorage(nodeAt(mbr.get(), storage))
+                        .setPool(
+                                PoolQueries.map(record.get(), storage)
+                                        .map(PoolMap::print)
+                                        .orElse(""))
+                        .setEndMicros(JobTickets.endMicros(clock))
+                        .build(),
+                tls);
+    }
+
+    /** The id in the certificate of whatever a node serves at an endpoint. */
+    public static String nodeAt(Mbr mbr, Endpoint endpoint) {
+        return mbr.nodeAt(endpoint.host()).map(NodeAddress::id).orElse(NOBODY);
+    }
+
+    private ManagedChannel channel(Endpoint endpoint, String role) {
+        return channels.channel(endpoint, role, nodeAt(mbr.get(), endpoint));
+    }
+
+    /** The media agent of a client at an endpoint, without a deadline: for a job's stream. */
+    public MediaAgentGrpc.MediaAgentBlockingStub agent(Endpoint endpoint, UUID client) {
+        return MediaAgentGrpc.newBlockingStub(
+                        channels.channel(
+                                endpoint,
+                                PeerIdentity.AGENT,
+                                client.toString(),
+                                twin(endpoint, client)))
+                .withMaxInboundMessageSize(MAX_AGENT_MESSAGE);
+    }
+
+    public MediaAgentGrpc.MediaAgentBlockingStub agent(
+            Endpoint endpoint, UUID client, Duration deadline) {
+        return agent(endpoint, client)
+                .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** A channel of its own to a client's agent; the caller shuts it down. */
+    public ManagedChannel dialOnce(Endpoint endpoint, UUID client) {
+        return GrpcTls.channel(
+                endpoint,
+                tls,
+                PeerIdentity.AGENT,
+                client.toString(),
+                twin(endpoint, client),
+                alarms);
+    }
+
+    /**
+     * The key of the client's other agent, which must not answer at this address. Both have the same name, so a compromised one
+     * could relay its orders and have its files restored on the other machine.
+     */
+    private Optional<PublicKey> twin(Endpoint endpoint, UUID client) {
+        ClusterState state = record.get();
+        return state.resource(client)
+                .map(VersionedResource::resource)
+                .filter(resource -> resource.type() == Resource.Type.CLIENT)
+                .flatMap(resource -> twin(resource, endpoint, state.epoch().site()));
+    }
+
+    static Optional<PublicKey> twin(Resource client, Endpoint endpoint, Site active) {
+        ClientResource view = ClientResource.of(client);
+        boolean local = view.address().equals(endpoint);
+        boolean dr = view.drAddress().equals(Optional.of(endpoint));
+        Site meant = local == dr ? active : local ? Site.LOCAL : Site.DR;
+        return AgentPublicKey.of(client, meant)
+                .flatMap(own ->
+                        AgentPublicKey.of(client, meant.peer())
+                                .map(AgentPublicKey::key)
+                                .filter(other -> !other.equals(own.key())));
+    }
+
+    /** Hangs up on the agents that were revoked since they were dialled. */
+    public void cutRevoked() {
+        channels.cutRevoked();
+    }
+
+    /** What serves in the name of a storage's address: that storage, or a pool. */
+    public StorageTarget storage(Endpoint endpoint) {
+        return PoolQueries.map(record.get(), endpoint)
+                .<StorageTarget>map(map -> new PoolClient(map, member -> store(member.endpoint())))
+                .orElseGet(() -> store(endpoint));
+    }
+
+    /** A piece that was committed in the name of an address; also at those who leave its pool, and have not handed it over yet. */
+    public Optional<StoredPiece> piece(Endpoint endpoint, ChunkId header) throws RemoteException {
+        Optional<StoredPiece> found = storage(endpoint).piece(header);
+        for (PoolMap.Member leaver :
+                PoolQueries.at(record.get(), endpoint)
+                        .map(PoolResource::leaving)
+                        .orElse(List.of())) {
+            found = found.isPresent() ? found : store(leaver.endpoint()).piece(header);
+        }
+        return found;
+    }
+
+    /** A member of a pool. */
+    public PoolMemberClient member(Endpoint endpoint) {
+        return new PoolMemberClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
+    }
+
+    /** The one store at an address, whatever pool it is in. */
+    public StorageClient store(Endpoint endpoint) {
+        return new StorageClient(
+                channel(endpoint, PeerIdentity.STORAGE),
+                this::context,
+                StorageClient.Options.DEFAULT);
+    }
+
+    public GcClient collector(Endpoint endpoint) {
+        return new GcClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
+    }
+
+    public CatalogClient catalog(Endpoint endpoint) {
+        return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context);
+    }
+
+    /** The same, with a deadline for each call. */
+    public CatalogClient catalog(Endpoint endpoint, Duration deadline) {
+        return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context, deadline);
+    }
+
+    /** The catalog of a row's origin, as it is served at the active site. */
+    public CatalogClient catalogOf(StateQueries lookup, CatalogRecord row) {
+        return catalog(
+                servedAt(
+                        lookup, named(lookup, row.originCatalog()), lookup.state().epoch().site()));
+    }
+
+    public static Endpoint servedAt(StateQueries lookup, CatalogResource catalog, Site site) {
+        return lookup.at(catalog.address(), site)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.REFUSED,
+                                "Catalog "
+                                        + catalog.name()
+                                        + " at "
+                                        + catalog.address()
+                                        + " has no mapping to site "
+                                        + site.word(),
+                                "Add one with: holdfast replication add "
+                                        + catalog.address()
+                                        + " HOST:PORT"));
+    }
+
+    /** Every catalog service of a site; at DR several local catalogs may be one. */
+    public static List<Endpoint> catalogsAt(StateQueries lookup, Site site) {
+        return lookup.catalogs().stream()
+                .map(catalog -> servedAt(lookup, catalog, site))
+                .distinct()
+                .toList();
+    }
+
+    private static CatalogResource named(StateQueries lookup, String name) {
+        return lookup.catalogs().stream()
+                .filter(c -> c.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.REFUSED,
+                                "There is no catalog '" + name + "'",
+                                "Create its resource again"));
+    }
+
+    /** The row of a piece, from whichever catalog has it, or whoever stands in for a silent one. @throws ApiException NOT_FOUND */
+    public CatalogRow catalogRow(StateQueries lookup, UUID piece) throws RemoteException {
+        CatalogResponses<CatalogPiece> asked = CatalogResponses.piece(this, lookup, piece);
+        for (CatalogPiece found : asked.found()) {
+            if (found.forgotten().isEmpty()) {
+                return found.row();
+            }
+        }
+        if (!asked.silent().isEmpty()) {
+            return new MergedCatalogReader(this, lookup, lookup.state().epoch().site())
+                    .standIn(piece)
+                    .orElseThrow(() -> asked.silent().values().iterator().next());
+        }
+        throw new ApiException(
+                ApiException.Kind.NOT_FOUND,
+                "No catalog knows a backup " + piece,
+                "See the backups with: holdfast backups. Where a"
+                        + " catalog has lost rows: holdfast catalog rebuild --help");
+    }
+
+    /** Where the storage of an identifier's head is served at a site. */
+    public static Optional<Endpoint> storageAt(
+            StateQueries lookup, Identifier location, Site site) {
+        return lookup.at(location.endpoint(), site);
+    }
+
+    /** All the places of a list of local endpoints at a site. */
+    public static List<Endpoint> at(StateQueries lookup, List<Endpoint> local, Site site) {
+        return local.stream().flatMap(e -> lookup.at(e, site).stream()).distinct().toList();
+    }
+
+    @Override
+    public void close() {
+        channels.close();
+    }
+}

@@ -1,0 +1,84 @@
+package io.holdfast.node.view;
+
+import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.OutlookView;
+import io.holdfast.node.api.StandingView;
+import io.holdfast.node.client.RehearsalReports;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.EpochRecord;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.ContactResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Describes the last change of the active site, and the next, from the cluster state. Pure. */
+public final class SiteSwitchViews {
+    private SiteSwitchViews() {}
+
+    /** Of a move to a site. */
+    public static OutlookView of(ClusterState state, Site to) {
+        StateQueries lookup = StateQueries.in(state);
+        List<StateQueries.Client> unbacked =
+                lookup.clients().stream()
+                        .filter(c -> StateQueries.unbacked(c.view(), to).isPresent())
+                        .toList();
+        List<ClientResource> waiting =
+                unbacked.stream().map(StateQueries.Client::view).filter(c -> !c.retired()).toList();
+        List<String> critical =
+                waiting.stream()
+                        .filter(ClientResource::critical)
+                        .map(ClientResource::name)
+                        .sorted()
+                        .toList();
+        return new OutlookView(
+                ApiViewFactory.ledgerAhead(state, Optional.empty()).entries(),
+                lookup.clients().size() - unbacked.size(),
+                critical,
+                waiting.size() - critical.size(),
+                // Nobody reads the other sources there. Where their backups lie is needed all the
+                // same.
+                ApiViewFactory.unmapped(
+                        lookup, to, c -> StateQueries.unbacked(c.view(), to).isEmpty()),
+                RehearsalReports.inShort(all(state, Resource.Type.REHEARSAL)),
+                all(state, Resource.Type.SCHEDULE)
+                        .map(ScheduleResource::of)
+                        .filter(ScheduleResource::isOfRehearsals)
+                        .map(s -> s.cron() + " (" + s.zone() + ")")
+                        .toList());
+    }
+
+    /** By which a site became active. One that went on alone has opened later epochs, which moved nothing. */
+    public static Optional<StandingView.Change> change(List<EpochRecord> epochs, Site active) {
+        return epochs.reversed().stream()
+                .takeWhile(e -> e.change().epoch().site() == active)
+                .reduce((_, earlier) -> earlier)
+                .filter(e -> e.change().kind() != EpochChangeKind.FIRST)
+                .map(e ->
+                        new StandingView.Change(
+                                e.change().kind().name(),
+                                Moment.of(e.timeMicros()),
+                                e.change().operator()));
+    }
+
+    /** Who can go and look at a site, by name. */
+    public static List<StandingView.Contact> contacts(ClusterState state, Site site) {
+        return all(state, Resource.Type.CONTACT)
+                .map(ContactResource::of)
+                .filter(c -> c.site().orElse(site) == site)
+                .sorted(Comparator.comparing(ContactResource::name))
+                .map(c -> new StandingView.Contact(c.name(), c.phone()))
+                .toList();
+    }
+
+    private static Stream<Resource> all(ClusterState state, Resource.Type type) {
+        return state.resources(type).stream().map(VersionedResource::resource);
+    }
+}

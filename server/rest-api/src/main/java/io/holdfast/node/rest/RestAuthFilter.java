@@ -1,0 +1,266 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.client.Identity;
+import io.holdfast.node.client.SignedRequest;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.Rights;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.web.http.RequestBodyLimiter;
+import io.micronaut.core.annotation.Order;
+import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.HttpMethod;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.RequestFilter;
+import io.micronaut.http.annotation.ServerFilter;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import io.micronaut.web.router.RouteAttributes;
+import java.net.URI;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates REST requests and records the caller. Operators are identified by certificate. Nodes need an operator-signed
+ * request, or an {@link AllowNodes} endpoint. Portals may sign users in, and call {@link AllowOwners} endpoints with a data owner's
+ * session.
+ */
+@ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
+final class RestAuthFilter {
+    private static final String CALLER = "holdfast.caller";
+    private static final String PEER = "holdfast.peer";
+    private static final String CONTEXT = "Use the operator context that init wrote (--context).";
+    private static final byte[] NOTHING = {};
+
+    private final RequestSignatureCheck signatures;
+    private final TlsMaterial tls;
+
+    private final SecurityAlarmSink alarms;
+    private final PortalSessionResolver portals;
+    private final RequestBodyLimiter allowance = new RequestBodyLimiter();
+
+    RestAuthFilter(
+            RequestSignatureCheck signatures,
+            TlsMaterial tls,
+            SecurityAlarmSink alarms,
+            PortalSessionResolver portals) {
+        this.portals = portals;
+        this.signatures = signatures;
+        this.tls = tls;
+        this.alarms = alarms;
+    }
+
+    /** The caller of a request that passed. */
+    static Caller caller(HttpRequest<?> request) {
+        return request.getAttribute(CALLER, Caller.class)
+                .orElseThrow(() -> new IllegalStateException("request passed without an identity"));
+    }
+
+    /** Whose certificate a request came with, also one that did not pass. */
+    static String name(HttpRequest<?> request) {
+        return request.getAttribute(PEER, PeerIdentity.class)
+                .map(p -> p.role().equals(PeerIdentity.OPERATOR) ? p.id() : p.role() + " " + p.id())
+                .orElse("(nobody)");
+    }
+
+    /** Before a byte of the body is kept. Nodes send on what has passed here, and administrators can do worse. */
+    @RequestFilter
+    @Order(1)
+    void weigh(HttpRequest<?> request) {
+        boolean untold =
+                request.getHeaders().contains(HttpHeaders.TRANSFER_ENCODING)
+                        || request.getHeaders().contains(HttpHeaders.CONTENT_ENCODING);
+        long bytes = untold ? RequestBodyLimiter.LARGEST : request.getContentLength();
+        if (bytes > RequestBodyLimiter.SMALL
+                && bounded(request).filter(who -> !allowance.take(who, bytes)).isPresent()) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "You have sent this node more than "
+                            + (RequestBodyLimiter.BYTES_A_MINUTE >> 20)
+                            + " MiB in a minute.",
+                    "Try again in a minute.");
+        }
+    }
+
+    /** Who sends a request, unless that is a node or an administrator. */
+    private static Optional<String> bounded(HttpRequest<?> request) {
+        try {
+            X509Certificate certificate = certificate(request);
+            PeerIdentity peer = PeerIdentity.from(certificate);
+            boolean free =
+                    peer.role().equals(PeerIdentity.NODE)
+                            || peer.role().equals(PeerIdentity.OPERATOR)
+                                    && CertifiedRights.orNone(certificate).isAdministrator();
+            return free ? Optional.empty() : Optional.of(peer.subject());
+        } catch (CertificateException e) {
+            return Optional.of("");
+        }
+    }
+
+    private static X509Certificate certificate(HttpRequest<?> request) throws CertificateException {
+        return request.getCertificate()
+                .filter(X509Certificate.class::isInstance)
+                .map(X509Certificate.class::cast)
+                .orElseThrow(() -> new CertificateException("no client certificate was sent"));
+    }
+
+    @RequestFilter
+    @Order(2)
+    @ExecuteOn(TaskExecutors.BLOCKING)
+    void check(HttpRequest<?> request, @Body byte @Nullable [] body) {
+        PeerIdentity peer;
+        Rights rights;
+        try {
+            X509Certificate certificate = certificate(request);
+            peer = PeerIdentity.from(certificate);
+            request.setAttribute(PEER, peer);
+            tls.revocations().check(certificate);
+            rights = CertifiedRights.of(certificate);
+        } catch (CertificateException e) {
+            throw new Forbidden(": " + e.getMessage(), CONTEXT);
+        }
+        try {
+            request.setAttribute(
+                    CALLER, admit(peer, rights, request, body == null ? NOTHING : body));
+        } catch (Forbidden e) {
+            // An operator may have a wrong clock, or the wrong folder; others have no business
+            // here.
+            if (!peer.role().equals(PeerIdentity.OPERATOR)) {
+                alarms.raise(peer.uri(), SecurityAlarmSink.REQUEST, String.valueOf(e.getMessage()));
+            }
+            throw e;
+        }
+    }
+
+    private Caller admit(PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
+        if (peer.role().equals(PeerIdentity.PORTAL)) {
+            return throughPortal(peer, request, body);
+        }
+        if (isAtDesk(request)) {
+            throw new Forbidden(": only a portal signs data owners in", CONTEXT);
+        }
+        boolean isNode = peer.role().equals(PeerIdentity.NODE);
+        if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR)) {
+            throw new Forbidden(
+                    ": the REST API is for operators and nodes, and this certificate is of "
+                            + Letters.lower(peer.role())
+                            + " "
+                            + peer.id(),
+                    CONTEXT);
+        }
+        String from = request.getRemoteAddress().getHostString();
+        Caller caller =
+                signed(request, body)
+                        .map(signed -> signer(peer, signed, from))
+                        .orElseGet(() ->
+                                isNode
+                                        ? new Caller(
+                                                peer.role(),
+                                                peer.id(),
+                                                peer.id(),
+                                                null,
+                                                Rights.NONE,
+                                                from)
+                                        : Caller.operator(peer.id(), rights, from));
+        if (caller.isNode() && !isForNodes(request)) {
+            throw new Forbidden(
+                    ": node "
+                            + peer.id()
+                            + " may not "
+                            + request.getMethodName()
+                            + " "
+                            + request.getPath()
+                            + " on its own behalf",
+                    "Send it as an operator: the holdfast command signs what it changes.");
+        }
+        return caller;
+    }
+
+    /** What changes something is signed here, with the owner's key: from then on it is as any operator's request. */
+    private Caller throughPortal(PeerIdentity portal, HttpRequest<?> request, byte[] body) {
+        if (isAtDesk(request)) {
+            return new Caller(portal.role(), portal.id(), null);
+        }
+        if (RouteAttributes.getRouteInfo(request)
+                .filter(route -> route.getAnnotationMetadata().hasAnnotation(AllowOwners.class))
+                .isEmpty()) {
+            throw new Forbidden(
+                    ": portal "
+                            + portal.id()
+                            + " may not "
+                            + request.getMethodName()
+                            + " "
+                            + request.getPath(),
+                    CONTEXT);
+        }
+        Identity owner =
+                portals.owner(session(request)).orElseThrow(PortalSessionResolver::noSession);
+        Caller caller =
+                Caller.operator(
+                        owner.id(),
+                        CertifiedRights.orNone(owner.chain().getFirst()),
+                        request.getRemoteAddress().getHostString());
+        return request.getMethod() == HttpMethod.GET
+                ? caller
+                : caller.with(signatures.sign(owner, request.getMethodName(), path(request), body));
+    }
+
+    private static boolean isAtDesk(HttpRequest<?> request) {
+        return RouteAttributes.getRouteInfo(request)
+                .filter(route -> route.getDeclaringType() == PortalController.class)
+                .isPresent();
+    }
+
+    /** The data owner's session that a portal shows; empty without one. */
+    static String session(HttpRequest<?> request) {
+        return Objects.requireNonNullElse(request.getHeaders().get(PortalApi.SESSION), "");
+    }
+
+    private static String path(HttpRequest<?> request) {
+        URI uri = request.getUri();
+        return uri.getRawQuery() == null
+                ? uri.getRawPath()
+                : uri.getRawPath() + "?" + uri.getRawQuery();
+    }
+
+    private static Optional<SignedRequest> signed(HttpRequest<?> request, byte[] body) {
+        return SignedRequest.read(
+                request.getMethodName(),
+                path(request),
+                body,
+                name -> request.getHeaders().get(name));
+    }
+
+    private Caller signer(PeerIdentity peer, SignedRequest request, String from) {
+        PeerIdentity signer = signatures.check(request);
+        boolean sentOn = peer.role().equals(PeerIdentity.NODE);
+        if (!sentOn && !peer.equals(signer)) {
+            throw new Forbidden(
+                    " " + request + ": " + signer + " signed it, and " + peer + " sends it.",
+                    "Operators may only send requests that they signed themselves.");
+        }
+        return new Caller(
+                signer.role(),
+                signer.id(),
+                sentOn ? peer.id() : null,
+                request,
+                CertifiedRights.orNone(request.chain().getFirst()),
+                from);
+    }
+
+    /** What is not there at all is answered so, whoever asks. */
+    private static boolean isForNodes(HttpRequest<?> request) {
+        return RouteAttributes.getRouteInfo(request)
+                .map(route -> route.getAnnotationMetadata().hasAnnotation(AllowNodes.class))
+                .orElse(true);
+    }
+}

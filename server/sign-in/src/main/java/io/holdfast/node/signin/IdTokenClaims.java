@@ -1,0 +1,172 @@
+package io.holdfast.node.signin;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
+import com.nimbusds.jose.proc.JWSVerificationKeySelector;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.standard.FormatException;
+import java.io.IOException;
+import java.security.Key;
+import java.text.ParseException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The claims that a single sign-on provider has made about a user.
+ *
+ * @param who the value of the name claim
+ * @param key that of the key claim; or empty
+ */
+public record IdTokenClaims(String who, String key) {
+    private static final Duration CLOCKS = Duration.ofMinutes(1);
+    private static final String ADVICE =
+            ". An administrator can choose another claim with --name-claim: oid for Entra ID, sub for authentik";
+
+    /** Fetches the JSON of the provider's UserInfo endpoint. */
+    interface UserInfo {
+        /** Empty if the provider has no such endpoint. */
+        Optional<String> fetch() throws IOException;
+    }
+
+    /**
+     * Checks a token as OpenID Connect Core 3.1.3.7 says. Pure.
+     *
+     * @param keys the provider's public ones, as a JWK set
+     * @param nonce what this very sign-in has asked with
+     * @throws FormatException which never shows the token
+     */
+    public static IdTokenClaims check(
+            String text, String keys, SsoConfig provider, String nonce, Instant now) {
+        JWTClaimsSet claims = validated(text, keys, provider, nonce, now);
+        return new IdTokenClaims(name(claims, provider), key(claims, provider));
+    }
+
+    /** The same, but asks UserInfo for the claims that the token lacks (OpenID Connect Core 5.4). */
+    static IdTokenClaims check(
+            String text,
+            String keys,
+            SsoConfig provider,
+            String nonce,
+            Instant now,
+            UserInfo userInfo)
+            throws IOException {
+        JWTClaimsSet token = validated(text, keys, provider, nonce, now);
+        boolean hasName =
+                token.getClaim(provider.nameClaim()) != null
+                        && (!provider.knowsByMail() || verification(token).isPresent());
+        boolean hasKey = provider.keyClaim().isEmpty() || !key(token, provider).isEmpty();
+        JWTClaimsSet more = token;
+        if (!hasName || !hasKey) {
+            try {
+                more = userInfo.fetch().map(json -> ofSameSubject(json, token)).orElse(token);
+            } catch (IOException | FormatException e) {
+                // Not every account needs the key claim.
+                if (!hasName) {
+                    throw e;
+                }
+            }
+        }
+        return new IdTokenClaims(
+                name(hasName ? token : more, provider), key(hasKey ? token : more, provider));
+    }
+
+    private static JWTClaimsSet ofSameSubject(String userInfo, JWTClaimsSet token) {
+        try {
+            JWTClaimsSet claims = JWTClaimsSet.parse(userInfo);
+            require(
+                    token.getSubject() != null && token.getSubject().equals(claims.getSubject()),
+                    "the same subject in UserInfo as in the ID token");
+            return claims;
+        } catch (ParseException _) {
+            throw refused("UserInfo as plain JSON");
+        }
+    }
+
+    /** An address and its verification come from one set of claims, so that neither vouches for another address. */
+    private static String name(JWTClaimsSet claims, SsoConfig provider) {
+        require(
+                claims.getClaim(provider.nameClaim()) instanceof String,
+                "the claim " + provider.nameClaim() + ADVICE);
+        require(
+                !provider.knowsByMail() || verification(claims).orElse(false),
+                "email_verified: true" + ADVICE);
+        return String.valueOf(claims.getClaim(provider.nameClaim()));
+    }
+
+    /** Entra ID sends no {@code email_verified}; its optional {@code xms_edov} says that the domain's owner vouches for the address. */
+    private static Optional<Boolean> verification(JWTClaimsSet claims) {
+        return Optional.ofNullable(claims.getClaim("email_verified"))
+                .or(() -> Optional.ofNullable(claims.getClaim("xms_edov")))
+                .map(value -> value.toString().equals("true"));
+    }
+
+    private static String key(JWTClaimsSet claims, SsoConfig provider) {
+        return Objects.toString(claims.getClaim(provider.keyClaim()), "");
+    }
+
+    private static JWTClaimsSet validated(
+            String text, String keys, SsoConfig provider, String nonce, Instant now) {
+        JWTClaimsSet set = signed(text, keys);
+        Map<String, Object> claims = set.getClaims();
+        require(provider.issuer().equals(set.getIssuer()), "the issuer " + provider.issuer());
+        require(set.getAudience().contains(provider.client()), "the audience " + provider.client());
+        require(
+                claims.containsKey("azp")
+                        ? provider.client().equals(claims.get("azp"))
+                        : set.getAudience().size() == 1,
+                "the authorized party " + provider.client());
+        require(
+                set.getExpirationTime() != null
+                        && now.minus(CLOCKS).isBefore(set.getExpirationTime().toInstant()),
+                "an expiry after " + now);
+        require(
+                set.getNotBeforeTime() == null
+                        || now.plus(CLOCKS).isAfter(set.getNotBeforeTime().toInstant()),
+                "a start before " + now);
+        require(nonce.equals(claims.get("nonce")), "the nonce of this sign-in");
+        return set;
+    }
+
+    private static JWTClaimsSet signed(String text, String keys) {
+        try {
+            SignedJWT token = SignedJWT.parse(text);
+            JWSHeader header = token.getHeader();
+            var published = new ImmutableJWKSet<>(JWKSet.parse(keys));
+            var selector =
+                    new JWSVerificationKeySelector<>(JWSAlgorithm.Family.SIGNATURE, published);
+            for (Key key : selector.selectJWSKeys(header, null)) {
+                if (token.verify(new DefaultJWSVerifierFactory().createJWSVerifier(header, key))) {
+                    return token.getJWTClaimsSet();
+                }
+            }
+        } catch (ParseException | JOSEException | RuntimeException e) {
+            // Its message may have a part of the token in it.
+        }
+        throw refused("a signature by one of the provider's keys");
+    }
+
+    private static void require(boolean holds, String expected) {
+        if (!holds) {
+            throw refused(expected);
+        }
+    }
+
+    private static FormatException refused(String expected) {
+        return new FormatException("ID token", "(hidden)", 0, expected);
+    }
+
+    /** Never the key. */
+    @Override
+    public String toString() {
+        return who;
+    }
+}

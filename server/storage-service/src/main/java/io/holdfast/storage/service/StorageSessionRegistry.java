@@ -1,0 +1,541 @@
+package io.holdfast.storage.service;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.storage.service.ClientBudget.Exclusive;
+import io.holdfast.storage.service.ClientBudget.Kind;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The open sessions of a storage, and what their jobs have sent. Thread-safe. */
+final class StorageSessionRegistry {
+    /** One session; {@link #close} ends one use of it. */
+    static final class Session {
+        final UUID id = UUID.randomUUID();
+        final PeerIdentity peer;
+        final Purpose purpose;
+        final UUID operation;
+
+        /** What a node has signed for it: which pieces it may see, what it may send and commit. */
+        final TicketBody ticket;
+
+        /** The store, as far as this session may use it. */
+        final SessionScopedStore store;
+
+        private final Spent spent;
+        final ClientBudget budget;
+        private final AtomicInteger uses = new AtomicInteger();
+        private final long since;
+        private volatile long lastUse;
+        private volatile boolean ended;
+
+        /** The memory that its budget is charged with. */
+        private final AtomicLong charged = new AtomicLong();
+
+        private Session(
+                PeerIdentity peer,
+                Purpose purpose,
+                UUID operation,
+                TicketBody ticket,
+                Spent spent,
+                ClientBudget budget,
+                Opening opening,
+                long now) {
+            this.peer = peer;
+            this.purpose = purpose;
+            this.operation = operation;
+            this.ticket = ticket;
+            this.spent = spent;
+            this.budget = budget;
+
+            this.store = opening.open(id, purpose, ticket);
+            this.since = now;
+            this.lastUse = now;
+        }
+
+        /**
+         * Counts what is sent against the job's quota.
+         *
+         * @param bytes what the frames count for
+         * @param frameBytes how long they are
+         * @throws io.grpc.StatusRuntimeException REFUSED for more than it may
+         */
+        void send(long bytes, long frameBytes) {
+            if (purpose != Purpose.BACKUP) {
+                return;
+            }
+            if (spent.bytes.addAndGet(bytes) > ticket.getMaxBytes()) {
+                throw RpcErrors.refused(
+                        "This backup would send more than the "
+                                + ticket.getMaxBytes()
+                                + " bytes that are left of its client's quota, or, without a quota, of the job's own limit",
+                        "See: holdfast client show "
+                                + ticket.getFields().getClientName()
+                                + ". Raise its --quota, or back up less");
+            }
+            spent.frameBytes.addAndGet(frameBytes);
+        }
+
+        /**
+         * Counts a commit that is asked for. Each costs the other site a round trip of its own, and everybody's data
+         * waits behind it.
+         *
+         * @throws io.grpc.StatusRuntimeException REFUSED for too many
+         */
+        void commit(long now) {
+            long may = FEW_COMMITS + (now - spent.since) / COMMIT_NANOS;
+            if (purpose == Purpose.BACKUP && spent.commits.incrementAndGet() > may) {
+                throw RpcErrors.refused(
+                        "Job " + spent.job + " has asked for more than " + may + " commits",
+                        "Let it run on: it may ask for another one every few minutes");
+            }
+        }
+
+        /** Answers a question that may read millions of nodes; a client has one such in progress. */
+        <B> B walk(StorageService.Call<B> question) throws IOException {
+            return budget.exclusively(Exclusive.WALK, question);
+        }
+
+        /** True after it was closed or expired: nothing may be appended for it. */
+        boolean ended() {
+            return ended;
+        }
+    }
+
+    /** What the sessions of one job have used up together: a ticket opens as many as its agent likes. */
+    private static final class Spent {
+        final UUID job;
+        final long since;
+        int opened;
+        final AtomicLong bytes = new AtomicLong();
+        final AtomicLong frameBytes = new AtomicLong();
+        final AtomicInteger commits = new AtomicInteger();
+        volatile long lastUse;
+        volatile boolean over;
+
+        /** Not the same as over: its agent can keep it open, so what it has used stays remembered. */
+        volatile boolean barred;
+
+        Spent(UUID job, long now) {
+            this.job = job;
+            this.since = now;
+        }
+    }
+
+    /** A use of a session: while it is open, the session does not expire. */
+    final class Use implements AutoCloseable {
+        private final Session session;
+        private boolean closed;
+
+        private Use(Session session) {
+            this.session = session;
+            session.uses.incrementAndGet();
+        }
+
+        Session session() {
+            return session;
+        }
+
+        @Override
+        public synchronized void close() {
+            if (!closed) {
+                closed = true;
+                session.lastUse = nanoClock.getAsLong();
+                weigh(session);
+                if (session.uses.decrementAndGet() == 0 && session.ended) {
+                    release.accept(session.id); // this call may have pinned since the end
+                }
+            }
+        }
+    }
+
+    /** Begins a session at the store. */
+    interface Opening {
+        /** What the session may use of the store. */
+        SessionScopedStore open(UUID session, Purpose purpose, TicketBody ticket);
+    }
+
+    /** An agent commits its piece, and every ten minutes what it has sent so far; after a restart it begins anew. */
+    static final int FEW_COMMITS = 20;
+
+    private static final long COMMIT_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    /** An agent opens one for a job, and another one when the storage was out of reach. */
+    static final int MAX_OPENED = 1_000;
+
+    /**
+     * How long a session to replicate lasts: deletion waits for its end, and it has no job whose end would be its own. The
+     * other site's storage begins anew every few minutes.
+     */
+    private static final long REPLICATES_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /** How long it is remembered what a job has used: until its ticket has ended. */
+    private static final long REMEMBERED_NANOS = JobTickets.LIFE.plusHours(1).toNanos();
+
+    /** The same of a job that has sent something and is not over: its agent can keep it open, and be given a new ticket. */
+    private static final long OPEN_REMEMBERED_NANOS = TimeUnit.DAYS.toNanos(400);
+
+    /** So many sessions of a client go on whatever memory they take: a backup, and a restore beside it. */
+    private static final int ALWAYS_KEPT = 2;
+
+    /** A session is light while it takes less than this part of its client's memory. */
+    private static final int LIGHT = 256;
+
+    private static final Logger log = LoggerFactory.getLogger(StorageService.class);
+    private static final int RELEASES = 2;
+    private static final UUID NO_OPERATION = new UUID(0, 0);
+
+    private final Map<UUID, Session> open = new ConcurrentHashMap<>();
+    private final Map<UUID, Spent> jobs = new ConcurrentHashMap<>();
+    private final long idleNanos;
+    private final LongSupplier nanoClock;
+    private final Opening opening;
+    private final Consumer<UUID> release;
+    private final SecurityAlarmSink alarms;
+
+    final ClientBudgets budgets;
+
+    /** Sessions that ended lately. */
+    private final Map<UUID, Ended> ended = new ConcurrentHashMap<>();
+
+    /**
+     * A session that is over.
+     *
+     * @param uses calls that were in progress at its end, and may be still
+     * @param rounds in which it is released again, once these have ended
+     */
+    private record Ended(AtomicInteger uses, int rounds) {
+        /** What is left of it after a round; null for nothing. */
+        @Nullable Ended next() {
+            if (uses.get() > 0) {
+                return new Ended(uses, RELEASES);
+            }
+            return rounds > 1 ? new Ended(uses, rounds - 1) : null;
+        }
+    }
+
+    /** With none open. */
+    StorageSessionRegistry(
+            ClientBudgets budgets,
+            long idleNanos,
+            LongSupplier nanoClock,
+            Opening opening,
+            Consumer<UUID> release,
+            SecurityAlarmSink alarms) {
+        this.alarms = alarms;
+        this.budgets = budgets;
+        this.idleNanos = idleNanos;
+        this.nanoClock = nanoClock;
+        this.opening = opening;
+        this.release = release;
+    }
+
+    /** Opens one; the same operation of the same peer gets the same one again. */
+    synchronized Session open(
+            PeerIdentity peer, Purpose purpose, UUID operation, TicketBody ticket) {
+        if (!operation.equals(NO_OPERATION)) {
+            for (Session session : open.values()) {
+                if (session.operation.equals(operation)
+                        && session.peer.equals(peer)
+                        && session.purpose == purpose) {
+                    return session;
+                }
+            }
+        }
+        Spent spent =
+                purpose == Purpose.REPLICATE
+                        ? new Spent(NO_OPERATION, nanoClock.getAsLong())
+                        : spent(WireCodec.uuid(ticket.getJob(), "job id"));
+        if (spent.over) {
+            throw RpcErrors.refused(
+                    "Job " + spent.job + " has ended, and its ticket has expired",
+                    "Run the job again");
+        }
+        if (spent.barred) {
+            throw RpcErrors.refused(
+                    "Job " + spent.job + " has sent invalid data, and is no longer served",
+                    "Check the client's machine, then run the job again");
+        }
+        if (spent.opened >= MAX_OPENED) {
+            throw RpcErrors.refused(
+                    "Job " + spent.job + " has opened " + MAX_OPENED + " sessions",
+                    "Run the job again");
+        }
+        ClientBudget budget = budgets.of(peer);
+        if (!budget.allows(Kind.SESSIONS, 1) || open.size() >= budgets.limits.sessions()) {
+            expire();
+            tellOfHoarding(peer, spent);
+        }
+        budget.acquire(Kind.SESSIONS, 1);
+        Session session;
+        try {
+            session =
+                    new Session(
+                            peer,
+                            purpose,
+                            operation,
+                            ticket,
+                            spent,
+                            budget,
+                            opening,
+                            nanoClock.getAsLong());
+        } catch (RuntimeException e) {
+            budget.release(Kind.SESSIONS, 1);
+            throw e;
+        }
+        open.put(session.id, session);
+        spent.opened++;
+        return session;
+    }
+
+    /** An honest agent has one session for a job, and leaves one behind when it is cut off. */
+    private void tellOfHoarding(PeerIdentity peer, Spent job) {
+        long held = open.values().stream().filter(session -> session.spent == job).count();
+        if (held >= budgets.limits.perClient(Kind.SESSIONS)) {
+            alarms.raise(
+                    peer.uri(),
+                    SecurityAlarmSink.TICKET,
+                    "Job " + job.job + " keeps " + held + " sessions open, and asks for more");
+        }
+    }
+
+    private Spent spent(UUID id) {
+        Spent spent = jobs.computeIfAbsent(id, job -> new Spent(job, nanoClock.getAsLong()));
+        spent.lastUse = nanoClock.getAsLong();
+        return spent;
+    }
+
+    /** What each job has used up, of those that have sent something or are ended. */
+    Map<UUID, long[]> saved() {
+        return jobs.values().stream()
+                .filter(job -> job.over || job.barred || job.bytes.get() > 0)
+                .collect(
+                        Collectors.toMap(
+                                job -> job.job,
+                                job ->
+                                        new long[] {
+                                            job.bytes.get(),
+                                            job.frameBytes.get(),
+                                            job.over ? 1 : 0,
+                                            job.barred ? 1 : 0
+                                        }));
+    }
+
+    /** Takes in what was {@link #saved}; before the first session. */
+    void restore(UUID job, long[] saved) {
+        Spent spent = spent(job);
+        spent.bytes.set(saved[0]);
+        spent.frameBytes.set(saved[1]);
+        spent.over = saved[2] != 0;
+        spent.barred = saved[3] != 0;
+    }
+
+    /** The jobs of all sessions but those of nodes. */
+    Set<UUID> jobs() {
+        return open.values().stream()
+                .filter(session -> session.purpose != Purpose.REPLICATE)
+                .map(session -> session.spent.job)
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Ends what these jobs have open, and lets them open no more, also where they have opened none yet.
+     *
+     * @return the bytes that each has sent
+     */
+    synchronized List<Long> endJobs(Collection<UUID> over) {
+        for (UUID job : over) {
+            spent(job).over = true;
+        }
+        open.values().stream().filter(session -> session.spent.over).toList().forEach(this::end);
+        return over.stream().map(job -> spent(job).frameBytes.get()).toList();
+    }
+
+    /**
+     * Ends all sessions of a job whose agent has sent what is no frame, and lets it open no more.
+     *
+     * @return the job
+     */
+    synchronized UUID bar(Session session) {
+        session.spent.barred = true;
+        open.values().stream().filter(other -> other.spent.barred).toList().forEach(this::end);
+        return session.spent.job;
+    }
+
+    /**
+     * Begins a use of a session by its owner.
+     *
+     * @throws io.grpc.StatusRuntimeException NOT_FOUND, or UNAUTHORIZED for somebody else's session,
+     *     or REFUSED when its purpose does not fit
+     */
+    Use use(ByteString id, PeerIdentity peer, Set<Purpose> purposes) {
+        UUID uuid;
+        try {
+            uuid = WireCodec.uuid(id, "session id");
+        } catch (IllegalArgumentException e) {
+            throw RpcErrors.fromHandler(e);
+        }
+        Session session = open.get(uuid);
+        if (session == null) {
+            throw ended(uuid);
+        }
+        if (!session.peer.equals(peer)) {
+            throw RpcErrors.status(
+                    ErrorDetail.Code.UNAUTHORIZED,
+                    "Refused " + peer + ": session " + uuid + " belongs to another peer",
+                    "Open a session of your own",
+                    null);
+        }
+        if (!purposes.contains(session.purpose)) {
+            throw RpcErrors.refused(
+                    "Session "
+                            + uuid
+                            + " was opened to "
+                            + session.purpose
+                            + "; this call needs one of "
+                            + purposes,
+                    "Open a session for that purpose");
+        }
+        Use use = new Use(session);
+        if (session.ended) {
+            use.close();
+            throw ended(uuid);
+        }
+        return use;
+    }
+
+    /**
+     * Charges a session's budget with the memory that it has taken since. A client chooses its pieces, and how many sessions walk
+     * them; so beyond its budget some are ended: first those that nobody uses, then the youngest. Never a light one.
+     */
+    void weigh(Session grown) {
+        ClientBudget budget = grown.budget;
+        long light = budget.limit(Kind.MEMORY) / LIGHT;
+        long charged = grown.charged.get();
+        long bytes = grown.store.bytes();
+        if (bytes - charged < light || !grown.charged.compareAndSet(charged, bytes)) {
+            return;
+        }
+        budget.charge(Kind.MEMORY, bytes - charged);
+        if (grown.ended) {
+            releaseMemory(grown); // it may have ended before this charge
+        }
+        record Heavy(Session session, boolean used, long rank) {}
+        List<Heavy> heavy = new ArrayList<>();
+        for (Session session : open.values()) {
+            if (session.peer.equals(grown.peer) && session.charged.get() > 0) {
+                boolean used = session.uses.get() > 0;
+                heavy.add(new Heavy(session, used, used ? -session.since : session.lastUse));
+            }
+        }
+        heavy.sort(Comparator.comparing(Heavy::used).thenComparingLong(Heavy::rank));
+        for (int i = 0; i < heavy.size() - ALWAYS_KEPT && !budget.allows(Kind.MEMORY, 0); i++) {
+            Session session = heavy.get(i).session();
+            log.warn(
+                    "A session of job {} of {} is ended. {}",
+                    session.spent.job,
+                    session.peer,
+                    budget.refusal(Kind.MEMORY));
+            budgets.countRefusal(Kind.MEMORY);
+            end(session);
+        }
+    }
+
+    static io.grpc.StatusRuntimeException ended(UUID id) {
+        return RpcErrors.status(
+                ErrorDetail.Code.NOT_FOUND,
+                "Session " + id + " is not open: it was closed, expired, or the storage restarted",
+                "Open another session and ask again what is missing",
+                null);
+    }
+
+    /** Ends one, when it is there and the peer's. */
+    void close(UUID id, PeerIdentity peer) {
+        Session session = open.get(id);
+        if (session != null && session.peer.equals(peer)) {
+            end(session);
+        }
+    }
+
+    /**
+     * Ends those that nobody has used for too long, or that replicate for too long. Releases those that ended lately once more: a
+     * call that was in progress at their end may have pinned something since, however long it goes on.
+     */
+    void expire() {
+        for (UUID id : List.copyOf(ended.keySet())) {
+            release.accept(id);
+            ended.computeIfPresent(id, (_, over) -> over.next());
+        }
+        long now = nanoClock.getAsLong();
+        List<Session> over = new ArrayList<>();
+        for (Session session : open.values()) {
+            boolean idle = session.uses.get() == 0 && now - session.lastUse > idleNanos;
+            boolean old =
+                    session.purpose == Purpose.REPLICATE && now - session.since > REPLICATES_NANOS;
+            if (idle || old) {
+                over.add(session);
+            }
+        }
+        over.forEach(this::end);
+        Set<UUID> used = jobs();
+        jobs.values()
+                .removeIf(job ->
+                        !used.contains(job.job)
+                                && now - job.lastUse
+                                        > (job.over || job.bytes.get() == 0
+                                                ? REMEMBERED_NANOS
+                                                : OPEN_REMEMBERED_NANOS));
+    }
+
+    /** Ends all. */
+    void closeAll() {
+        List.copyOf(open.values()).forEach(this::end);
+    }
+
+    int count(Predicate<Session> which) {
+        return (int) open.values().stream().filter(which).count();
+    }
+
+    int size() {
+        return open.size();
+    }
+
+    private static void releaseMemory(Session session) {
+        session.budget.release(Kind.MEMORY, session.charged.getAndSet(0));
+    }
+
+    private void end(Session session) {
+        session.ended = true;
+        if (open.remove(session.id, session)) {
+            session.budget.release(Kind.SESSIONS, 1);
+            releaseMemory(session);
+            session.store.forget(session.id);
+            ended.put(session.id, new Ended(session.uses, RELEASES));
+            release.accept(session.id);
+        }
+    }
+}
