@@ -183,7 +183,7 @@ class CommandTest {
 
     @Test
     void aBackupIsStartedAtTheWritableNodeAndWatchedToItsEnd() throws IOException {
-        Result r = asked("backup", "crit", "--full");
+        Result r = asked("backup", "crit", "--full", "--verbose");
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out())
                 .contains("Full backup of crit: COMPLETE", "12.5 % of its size", "-> 127.50.4.4");
