@@ -146,10 +146,10 @@ class ConsoleAuthFilterTest {
             assertThat(ask(route, SESSION, "")).as(route).contains("belongs to another session");
             assertThat(ask(route, SESSION + "Sec-Fetch-Site: same-site\r\n", "csrf=right"))
                     .as(route)
-                    .contains("another site");
+                    .contains("another website");
         }
         assertThat(ask("POST /login", "Origin: https://evil.example\r\n", ""))
-                .contains("another site");
+                .contains("another website");
         assertThat(ask("POST /nowhere", SESSION, "csrf=wrong")).startsWith("HTTP/1.1 403");
         assertThat(ask("POST /nowhere", SESSION, "csrf=%zz")).startsWith("HTTP/1.1 400");
         assertThat(ask("POST /nowhere", SESSION + "Origin: https://l1\r\n", "csrf=right"))
