@@ -68,9 +68,9 @@ public final class CommandFormSpec {
         return List.copyOf(ALL.values());
     }
 
-    /** The one with these words, as in {@code client add}. */
+    /** The one with these words, as in {@code client add}. The form of {@code backups} keeps its earlier address, too. */
     public static Optional<CommandFormSpec> find(String words) {
-        return Optional.ofNullable(ALL.get(words));
+        return Optional.ofNullable(ALL.get(words.equals("pieces") ? "backups" : words));
     }
 
     /** The words of each command that is not offered, with the reason. */
