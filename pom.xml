@@ -90,6 +90,9 @@
     <compiler.checks>-Werror</compiler.checks>
     <format.phase>none</format.phase>
     <surefire.extraArgs/>
+    <!-- ops/nightly gives each check a folder of its own. -->
+    <surefire.reports>${project.build.directory}/surefire-reports</surefire.reports>
+    <failsafe.reports>${project.build.directory}/failsafe-reports</failsafe.reports>
     <!-- The root of the checkout, which Maven knows by the folder .mvn. -->
     <holdfast.sources>${maven.multiModuleProjectDirectory}</holdfast.sources>
     <!-- Test sources of other modules whose fixtures a module's tests use. Test jars would break builds that skip tests. -->
@@ -285,6 +288,7 @@
           <configuration>
             <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading ${surefire.extraArgs}</argLine>
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
+            <reportsDirectory>${surefire.reports}</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
@@ -308,6 +312,8 @@
           <configuration>
             <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${surefire.extraArgs}</argLine>
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
+            <reportsDirectory>${failsafe.reports}</reportsDirectory>
+            <summaryFile>${failsafe.reports}/failsafe-summary.xml</summaryFile>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
