@@ -191,7 +191,7 @@ class RollingUpgradeIT {
         runOld("method", "keygen", "acme", "--dir", fixture.folder.toString());
         runOld("method", "sign", folder.toString(), "--key", key + ".key", "--out", zip);
         oldCommand.shown("method", "trust", key + ".pem");
-        oldCommand.shown("method", "add", zip);
+        oldCommand.shown("method", "add", zip, "--percent", "100");
         oldCommand.shown("method", "push", ScenarioCluster.CLIENT);
     }
 
