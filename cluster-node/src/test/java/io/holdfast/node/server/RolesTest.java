@@ -19,6 +19,7 @@ import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -241,7 +242,9 @@ class RolesTest {
             };
         }
         return switch (status.getCode()) {
-            case OK, UNKNOWN -> Outcome.LET_IN; // a handler that does not like it
+            case OK -> Outcome.LET_IN;
+            // A handler that does not like it. Only a status that the client made has a cause.
+            case UNKNOWN -> status.getCause() instanceof IOException ? Outcome.CUT : Outcome.LET_IN;
             case UNIMPLEMENTED -> Outcome.NOT_SERVED;
             case UNAVAILABLE -> Outcome.CUT;
             default -> throw new AssertionError(status);
