@@ -7,6 +7,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A wall clock that can be set for one program, by libfaketime. Monotonic time is left alone, so
@@ -41,16 +42,28 @@ public final class ClockShift {
         throw new FaultUnavailable("libfaketime is not installed: apt-get install faketime");
     }
 
+    /** The library that a program preloads. */
+    public Path library() {
+        return library;
+    }
+
+    /** The environment of a program with this clock. */
+    public Map<String, String> environment() {
+        return Map.of(
+                "LD_PRELOAD", library.toString(),
+                "FAKETIME_DONT_FAKE_MONOTONIC", "1",
+                // With the fix, a JVM's timed waits return at once and its threads spin.
+                "FAKETIME_FORCE_MONOTONIC_FIX", "0",
+                // Shared memory would stay behind after each kill.
+                "FAKETIME_DISABLE_SHM", "1",
+                "FAKETIME_NO_CACHE", "1",
+                "FAKETIME_TIMESTAMP_FILE", file.toString());
+    }
+
     /** A command that runs another one with this clock. */
     public List<String> around(List<String> command) {
-        List<String> all =
-                new ArrayList<>(
-                        List.of(
-                                "env",
-                                "LD_PRELOAD=" + library,
-                                "FAKETIME_DONT_FAKE_MONOTONIC=1",
-                                "FAKETIME_NO_CACHE=1",
-                                "FAKETIME_TIMESTAMP_FILE=" + file));
+        List<String> all = new ArrayList<>(List.of("env"));
+        environment().forEach((name, value) -> all.add(name + "=" + value));
         all.addAll(command);
         return all;
     }
