@@ -40,6 +40,14 @@ public final class PowerLossDisk implements AutoCloseable {
      */
     public static PowerLossDisk mount(Path folder, FileSystem type, int megabytes)
             throws IOException, FaultUnavailable {
+        String name = type.name().toLowerCase(Locale.ROOT);
+        return mount(
+                folder.resolve(name + ".image"), folder.resolve(name + ".mount"), type, megabytes);
+    }
+
+    /** The same with the image and the mount point at these paths. */
+    public static PowerLossDisk mount(Path image, Path mountPoint, FileSystem type, int megabytes)
+            throws IOException, FaultUnavailable {
         HostCapabilities.requireRoot("power loss on a loop mount");
         String name = type.name().toLowerCase(Locale.ROOT);
         HostCapabilities.requireTool("xfs_io", "xfsprogs");
@@ -48,8 +56,7 @@ public final class PowerLossDisk implements AutoCloseable {
         if (!Files.exists(Path.of("/dev/loop-control"))) {
             throw new FaultUnavailable("no loop devices: /dev/loop-control is missing");
         }
-        Path image = folder.resolve(name + ".image");
-        Path mountPoint = Files.createDirectories(folder.resolve(name + ".mount"));
+        Files.createDirectories(mountPoint);
         try (RandomAccessFile bytes = new RandomAccessFile(image.toFile(), "rw")) {
             bytes.setLength(megabytes * (1L << 20));
         }
