@@ -35,6 +35,7 @@
     <module>server/console</module>
     <module>cluster-node</module>
     <module>chaos-tests</module>
+    <module>chaos-harness</module>
   </modules>
 
   <properties>
@@ -162,6 +163,9 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId><version>${project.version}</version></dependency>
+      <!-- Newer than the Micronaut platform's, which brings JUnit 4. -->
+      <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>2.0.5</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>

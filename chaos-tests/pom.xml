@@ -7,7 +7,12 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>chaos-tests</artifactId>
-  <description>Drives a whole cluster from outside: drills, workloads, faults, checkers</description>
+  <description>Drives a whole cluster from outside: the drill, fault injection, integration tests</description>
+
+  <properties>
+    <!-- ContainerBackend, which must stay out of this module's shipped jar. -->
+    <test.fixtures>${project.build.testSourceDirectory}:${holdfast.sources}/chaos-harness/src/main/java</test.fixtures>
+  </properties>
 
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
@@ -53,8 +58,7 @@
     <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>1.62.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
-    <!-- Newer than the Micronaut platform's, which brings JUnit 4. -->
-    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>2.0.5</version><scope>test</scope></dependency>
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -559,6 +559,14 @@ class LayeringTest {
     }
 
     @Test
+    void theChaosHarnessIsNeverShipped() throws IOException {
+        for (MavenModule module : MavenModule.all()) {
+            assertThat(module.runtimeDependencies()).doesNotContain(MavenModule.HARNESS);
+        }
+        assertThat(product.containPackage("io.holdfast.harness.bug")).isFalse();
+    }
+
+    @Test
     void noStrangersKeyIsParsedUnseen() {
         noClasses()
                 .that()

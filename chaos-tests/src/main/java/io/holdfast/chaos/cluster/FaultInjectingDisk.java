@@ -12,16 +12,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The data folder of a test machine, with fault injection. Thread-safe. */
-final class FaultInjectingDisk implements AutoCloseable {
+public final class FaultInjectingDisk implements AutoCloseable {
     private final Path folder;
     private volatile @Nullable FillableDisk small;
 
-    FaultInjectingDisk(Path folder) {
+    /** A disk that is this folder. */
+    public FaultInjectingDisk(Path folder) {
         this.folder = folder;
     }
 
     /** Puts it on a file system of this size, with what lies there now. */
-    synchronized void limit(long bytes) throws IOException, FaultUnavailable {
+    public synchronized void limit(long bytes) throws IOException, FaultUnavailable {
         Path before = folder.resolveSibling(folder.getFileName() + ".before");
         Files.createDirectories(folder);
         Files.move(folder, before);
@@ -38,7 +39,7 @@ final class FaultInjectingDisk implements AutoCloseable {
     }
 
     /** The file system that {@link #limit} has made. */
-    FillableDisk limited() {
+    public FillableDisk limited() {
         if (small == null) {
             throw new IllegalStateException("the disk " + folder + " has no limit");
         }
@@ -46,7 +47,7 @@ final class FaultInjectingDisk implements AutoCloseable {
     }
 
     /** Deletes everything in it. */
-    synchronized void wipe() throws IOException {
+    public synchronized void wipe() throws IOException {
         Files.walkFileTree(
                 folder,
                 new SimpleFileVisitor<>() {

@@ -1,6 +1,6 @@
 package io.holdfast.chaos.scenario;
 
-import io.holdfast.chaos.cluster.ContainerBackend;
+import io.holdfast.harness.cluster.ContainerBackend;
 import org.junit.jupiter.api.Tag;
 
 /**
@@ -11,6 +11,6 @@ import org.junit.jupiter.api.Tag;
 class ContainersIT extends TwoNodesIT {
     @Override
     ScenarioCluster.Machines machines() {
-        return ContainerBackend::new;
+        return folder -> new ContainerBackend(folder, folder);
     }
 }

@@ -12,7 +12,7 @@ import java.util.Objects;
  * The network namespace of a container engine, which joins the bridges of its networks. Packets are
  * dropped where they enter a bridge, so a cut holds between two networks and within one. Thread-safe.
  */
-public final class Router implements AutoCloseable {
+public final class ContainerNetwork implements AutoCloseable {
     private static final String RULES =
             """
             table bridge chaos {
@@ -30,7 +30,7 @@ public final class Router implements AutoCloseable {
     private long droppedBefore;
 
     /** In the namespace of this process. */
-    public Router(long engine) throws IOException {
+    public ContainerNetwork(long engine) throws IOException {
         this.engine = engine;
         SystemCommand.mustInside(engine, "nft", RULES);
     }

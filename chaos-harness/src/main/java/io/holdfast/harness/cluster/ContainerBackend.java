@@ -1,11 +1,15 @@
-package io.holdfast.chaos.cluster;
+package io.holdfast.harness.cluster;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.exception.ConflictException;
 import com.github.dockerjava.api.model.Capability;
 import com.github.dockerjava.api.model.Network.Ipam;
+import io.holdfast.chaos.cluster.ClusterBackend;
+import io.holdfast.chaos.cluster.FaultInjectingDisk;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.chaos.fault.ClockShift;
+import io.holdfast.chaos.fault.ContainerNetwork;
 import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.chaos.fault.Router;
 import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,7 +42,8 @@ public final class ContainerBackend implements ClusterBackend {
 
     private final DockerClient docker = DockerClientFactory.lazyClient();
     private final Path work;
-    private final Router router;
+    private final Path clientFiles;
+    private final ContainerNetwork router;
     private final Map<String, Network> networks = new HashMap<>();
     private final Map<String, Host> hosts = new HashMap<>();
     private final List<Process> guests = new ArrayList<>();
@@ -56,6 +61,7 @@ public final class ContainerBackend implements ClusterBackend {
         final FaultInjectingDisk disk;
         final List<ProgramExit> endings = new ArrayList<>();
         @Nullable Shipped program;
+        @Nullable ClockShift clock;
         int starts;
         boolean wanted;
 
@@ -69,15 +75,17 @@ public final class ContainerBackend implements ClusterBackend {
     /**
      * No machines yet.
      *
-     * @param work folder for logs; agents see all of it, a server its own folder alone
+     * @param work folder for logs
+     * @param clientFiles the folder that agents see besides their own; a server sees its own alone
      */
-    public ContainerBackend(Path work) throws IOException {
+    public ContainerBackend(Path work, Path clientFiles) throws IOException {
         String engine = System.getenv("HOLDFAST_ENGINE_PID");
         if (engine == null) {
             throw new IOException("There is no engine: run this by ops/packaging/with-images");
         }
         this.work = work;
-        this.router = new Router(Long.parseLong(engine));
+        this.clientFiles = clientFiles;
+        this.router = new ContainerNetwork(Long.parseLong(engine));
         Files.createDirectories(work.resolve("logs"));
     }
 
@@ -103,7 +111,7 @@ public final class ContainerBackend implements ClusterBackend {
         hosts.put(machine.name(), new Host(machine, holder));
         router.attach(
                 machine.name(),
-                holder.getCurrentContainerInfo().getState().getPidLong(),
+                Objects.requireNonNull(holder.getCurrentContainerInfo().getState().getPidLong()),
                 machine.addresses());
     }
 
@@ -128,6 +136,14 @@ public final class ContainerBackend implements ClusterBackend {
         discard(host);
         host.program =
                 container(program).withNetworkMode("container:" + host.holder.getContainerId());
+        if (host.clock != null) {
+            String library = host.clock.library().toString();
+            String folder = clockFolder(machine).toString();
+            host.program
+                    .withEnv(host.clock.environment())
+                    .withFileSystemBind(library, library, BindMode.READ_ONLY)
+                    .withFileSystemBind(folder, folder, BindMode.READ_ONLY);
+        }
         host.program.start();
         host.wanted = true;
         int start = ++host.starts;
@@ -144,7 +160,7 @@ public final class ContainerBackend implements ClusterBackend {
             throw new IllegalArgumentException("neither a server nor an agent: " + program);
         }
         boolean server = program.get(config - 1).equals("server");
-        Path seen = server ? Path.of(program.get(config + 1)).getParent() : work;
+        Path seen = Objects.requireNonNull(Path.of(program.get(config + 1)).getParent());
         // With AOTMode=on a JVM does not start unless the image's cache fits. No cache fits a Java
         // agent.
         String options =
@@ -167,8 +183,13 @@ public final class ContainerBackend implements ClusterBackend {
                     Files.setAttribute(file, "unix:uid", NODE_USER);
                 }
             }
-            container.withCreateContainerCmdModifier(
-                    c -> c.getHostConfig().withReadonlyRootfs(true).withCapDrop(Capability.ALL));
+            container.withCreateContainerCmdModifier(c ->
+                    Objects.requireNonNull(c.getHostConfig())
+                            .withReadonlyRootfs(true)
+                            .withCapDrop(Capability.ALL));
+        } else {
+            container.withFileSystemBind(
+                    clientFiles.toString(), clientFiles.toString(), BindMode.READ_WRITE);
         }
         return container.withStartupCheckStrategy(
                 new StartupCheckStrategy() {
@@ -276,13 +297,23 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     @Override
-    public void ownClock(String machine) throws FaultUnavailable {
-        throw new FaultUnavailable("the shipped images have no libfaketime");
+    public synchronized void ownClock(String machine) throws IOException, FaultUnavailable {
+        Path folder = Files.createDirectories(clockFolder(machine));
+        host(machine).clock = ClockShift.at(folder.resolve("offset"));
+    }
+
+    /** A folder, because a bind mount of the file would not follow its replacement. */
+    private Path clockFolder(String machine) {
+        return work.resolve(machine + ".clock");
     }
 
     @Override
-    public void clock(String machine, Duration ahead) {
-        throw new IllegalStateException(machine + " has no clock of its own");
+    public synchronized void clock(String machine, Duration ahead) throws IOException {
+        ClockShift clock = host(machine).clock;
+        if (clock == null) {
+            throw new IllegalStateException(machine + " has no clock of its own");
+        }
+        clock.set(ahead);
     }
 
     @Override
