@@ -1,0 +1,84 @@
+package io.holdfast.harness.checker;
+
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationType;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Each site's catalog lists every protected backup with the bytes that were backed up. At the end both have the same rows, and so
+ * the same sum, with every acknowledged backup among them.
+ */
+public final class CatalogChecker {
+    private CatalogChecker() {}
+
+    public static CheckResult check(List<Operation> history) {
+        CheckResult.Findings findings = new CheckResult.Findings();
+        BackupSet set = new BackupSet(history);
+        List<Operation> reads = Operation.ok(history, OperationType.READ_CATALOG);
+        Map<String, Map<String, String>> last = new TreeMap<>();
+        for (Operation read : reads) {
+            Map<String, String> sizes = read.map("sizes");
+            boolean refilling = !read.flag("last") && wasWiped(history, read);
+            set.backups()
+                    .forEach((piece, backup) -> {
+                        String size = sizes.get(piece);
+                        if (size != null && !size.equals(backup.text("bytes"))) {
+                            findings.violation(
+                                    read
+                                            + " has "
+                                            + size
+                                            + " bytes for "
+                                            + backup
+                                            + ", not "
+                                            + backup.text("bytes")
+                                            + ".");
+                        }
+                        boolean due =
+                                read.flag("last")
+                                        || (!refilling && set.isProtectedAt(piece, read.start()));
+                        if (size == null && due && !set.mayBeExpiredAt(piece, read.end())) {
+                            findings.violation(
+                                    read
+                                            + " of site "
+                                            + read.text("site")
+                                            + " lacks "
+                                            + backup
+                                            + ".");
+                        }
+                    });
+            if (read.flag("last")) {
+                last.put(read.text("site"), sizes);
+            }
+        }
+        List<String> sums =
+                last.entrySet().stream()
+                        .map(site ->
+                                "%s has %d rows of %d bytes"
+                                        .formatted(
+                                                site.getKey(),
+                                                site.getValue().size(),
+                                                site.getValue().values().stream()
+                                                        .mapToLong(Long::parseLong)
+                                                        .sum()))
+                        .toList();
+        if (last.size() < 2) {
+            findings.doubt("The history has no final read of both catalogs.");
+        } else if (last.values().stream().distinct().count() > 1) {
+            findings.violation(
+                    "The catalogs end with different rows: " + String.join(", ", sums) + ".");
+        }
+        findings.requireAny(List.copyOf(set.backups().keySet()), "acknowledged backup");
+        return findings.result("catalog", reads.size() + " reads; " + String.join(", ", sums));
+    }
+
+    /** A wiped node fills its catalog again from the other site, which takes a while. */
+    private static boolean wasWiped(List<Operation> history, Operation read) {
+        return history.stream()
+                .anyMatch(op ->
+                        op.text("fault").equals("wipe")
+                                && op.start() < read.end()
+                                && op.list("machines").contains(read.node()));
+    }
+}

@@ -1,0 +1,37 @@
+package io.holdfast.harness.checker;
+
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationType;
+import java.util.List;
+
+/** No storage or catalog accepts an order of a lower epoch than it has obeyed. */
+public final class FencingChecker {
+    private FencingChecker() {}
+
+    public static CheckResult check(List<Operation> history) {
+        CheckResult.Findings findings = new CheckResult.Findings();
+        List<Operation> answered = Operation.ok(history, OperationType.STALE_ORDER);
+        for (Operation order : answered) {
+            if (order.flag("accepted")) {
+                findings.violation(
+                        "%s: %s of epoch %s passed, although the node obeys %s."
+                                .formatted(
+                                        order,
+                                        order.text("call"),
+                                        order.text("epoch"),
+                                        order.text("obeyed")));
+            }
+        }
+        Operation.all(history, OperationType.STALE_ORDER).stream()
+                .map(order -> order.text("call"))
+                .distinct()
+                .forEach(call ->
+                        findings.requireAny(
+                                answered.stream()
+                                        .filter(order -> order.text("call").equals(call))
+                                        .toList(),
+                                "answer to a stale " + call));
+        findings.requireAny(answered, "stale order");
+        return findings.result("fencing", answered.size() + " stale orders answered");
+    }
+}

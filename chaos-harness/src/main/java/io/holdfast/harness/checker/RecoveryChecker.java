@@ -1,0 +1,43 @@
+package io.holdfast.harness.checker;
+
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationType;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.function.Function;
+
+/** Within a minute of each healing, the cluster acknowledges a write and completes a restore. */
+public final class RecoveryChecker {
+    private static final double LIMIT_SECONDS = 60;
+
+    private RecoveryChecker() {}
+
+    public static CheckResult check(List<Operation> history) {
+        CheckResult.Findings findings = new CheckResult.Findings();
+        List<RecoveryTimes> times = RecoveryTimes.of(history);
+        for (RecoveryTimes one : times) {
+            double limit =
+                    (one.fault().end() - one.fault().number("injected")) / 1e6 + LIMIT_SECONDS;
+            if (one.write().orElse(Double.MAX_VALUE) > limit
+                    || one.restore().orElse(Double.MAX_VALUE) > limit) {
+                findings.violation(
+                        "No write, or no restore, succeeded within a minute of the end of "
+                                + one.fault()
+                                + ".");
+            }
+        }
+        findings.requireAny(Operation.ok(history, OperationType.WRITE), "acknowledged write");
+        return findings.result(
+                "recovery",
+                "longest RTO %.1f s for a write, %.1f s for a restore; longest RPO %.1f s"
+                        .formatted(
+                                longest(times, RecoveryTimes::write),
+                                longest(times, RecoveryTimes::restore),
+                                longest(times, one -> OptionalDouble.of(one.rpo()))));
+    }
+
+    private static double longest(
+            List<RecoveryTimes> times, Function<RecoveryTimes, OptionalDouble> figure) {
+        return times.stream().flatMapToDouble(one -> figure.apply(one).stream()).max().orElse(0);
+    }
+}

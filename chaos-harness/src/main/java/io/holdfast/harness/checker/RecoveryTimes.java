@@ -1,0 +1,70 @@
+package io.holdfast.harness.checker;
+
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationType;
+import java.util.List;
+import java.util.OptionalDouble;
+
+/**
+ * The RTO and RPO of one fault, in seconds.
+ *
+ * @param write from the fault to the acknowledgement of the first write that was sent after it; empty if there is none
+ * @param restore the same for a restore
+ * @param backup the same for a backup
+ * @param rpo the longest time for which writes were acknowledged at one site only, until the next fault: what the loss of that
+ *     site would have cost
+ */
+public record RecoveryTimes(
+        Operation fault,
+        OptionalDouble write,
+        OptionalDouble restore,
+        OptionalDouble backup,
+        double rpo) {
+    /** One for each fault. */
+    public static List<RecoveryTimes> of(List<Operation> history) {
+        List<Operation> faults = Operation.ok(history, OperationType.FAULT);
+        List<Operation> writes = Operation.ok(history, OperationType.WRITE);
+        return faults.stream()
+                .map(fault -> {
+                    long next =
+                            faults.stream()
+                                    .mapToLong(Operation::start)
+                                    .filter(start -> start > fault.end())
+                                    .min()
+                                    .orElse(Long.MAX_VALUE);
+                    return new RecoveryTimes(
+                            fault,
+                            first(writes, fault),
+                            first(Operation.ok(history, OperationType.RESTORE), fault),
+                            first(Operation.ok(history, OperationType.BACKUP), fault),
+                            exposure(
+                                    writes.stream()
+                                            .filter(op ->
+                                                    op.end() >= fault.start() && op.start() < next)
+                                            .toList()));
+                })
+                .toList();
+    }
+
+    private static OptionalDouble first(List<Operation> ops, Operation fault) {
+        long injected = fault.number("injected");
+        return ops.stream()
+                .filter(op -> op.start() >= injected)
+                .mapToDouble(op -> (op.end() - injected) / 1e6)
+                .min();
+    }
+
+    private static double exposure(List<Operation> writes) {
+        long longest = 0;
+        long since = Long.MAX_VALUE;
+        for (Operation write : writes) {
+            if (write.text("level").equals("PROTECTED")) {
+                since = Long.MAX_VALUE;
+            } else {
+                since = Math.min(since, write.start());
+                longest = Math.max(longest, write.end() - since);
+            }
+        }
+        return longest / 1e6;
+    }
+}

@@ -1,0 +1,76 @@
+package io.holdfast.harness.checker;
+
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.Outcome;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The writes of a history, and which of them a failover was allowed to drop. A failover continues the old log from a fork index,
+ * which the reconcile report names. Writes beyond it are dropped, and only UNPROTECTED ones may be.
+ */
+final class ResourceWrites {
+    private final List<Operation> history;
+    private final Map<String, Long> forkIndexes = new HashMap<>();
+
+    ResourceWrites(List<Operation> history) {
+        this.history = history;
+        for (Operation report : Operation.ok(history, OperationType.RECONCILE)) {
+            forkIndexes.put(report.text("lineage"), report.number("forkIndex"));
+        }
+    }
+
+    /** The operations of this type on each key, of the clients whose names begin so. */
+    Map<String, List<Operation>> byKey(OperationType type, String clients) {
+        return Operation.all(history, type).stream()
+                .filter(op -> op.client().startsWith(clients))
+                .collect(
+                        Collectors.groupingBy(
+                                op -> op.text("key"), TreeMap::new, Collectors.toList()));
+    }
+
+    boolean hasForks() {
+        return !forkIndexes.isEmpty();
+    }
+
+    /** Whether it was acknowledged beyond a fork, at whatever level. */
+    boolean isBeyondFork(Operation write) {
+        return write.isOk()
+                && write.number("index")
+                        > forkIndexes.getOrDefault(write.text("lineage"), Long.MAX_VALUE);
+    }
+
+    /** Whether it was acknowledged, and then rightly dropped. */
+    boolean isDropped(Operation write) {
+        return isBeyondFork(write) && write.text("level").equals("UNPROTECTED");
+    }
+
+    /** Whether it was acknowledged and must still be in effect. */
+    boolean isKept(Operation write) {
+        return write.isOk() && !isDropped(write);
+    }
+
+    /** Whether it may be on the abandoned side of a fork. */
+    boolean mayBeDropped(Operation write) {
+        return isDropped(write) || (hasForks() && write.outcome() == Outcome.UNKNOWN);
+    }
+
+    /** The final read; empty, with a doubt, if it or the report of a fork is missing. */
+    Optional<Operation> finalRead(CheckResult.Findings findings) {
+        for (Operation failover : Operation.all(history, OperationType.FAILOVER)) {
+            String from = failover.text("fromLineage");
+            if (!from.equals(failover.text("lineage")) && !forkIndexes.containsKey(from)) {
+                findings.doubt("No reconcile report says what " + failover + " dropped.");
+                return Optional.empty();
+            }
+        }
+        List<Operation> reads = Operation.ok(history, OperationType.FINAL_READ);
+        findings.requireAny(reads, "final read");
+        return reads.stream().findFirst();
+    }
+}

@@ -1,0 +1,70 @@
+package io.holdfast.harness.checker;
+
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.Outcome;
+import java.util.List;
+
+/** The checks of every run, whatever its workloads. */
+public final class RunChecker {
+    /** How long after its fault was healed a process may still exit. */
+    private static final long EXIT_MICROS = 60_000_000;
+
+    private RunChecker() {}
+
+    /** Each fault was seen to have an effect; a run of harmless ones proves nothing. */
+    public static CheckResult faults(List<Operation> history) {
+        CheckResult.Findings findings = new CheckResult.Findings();
+        List<Operation> faults = Operation.all(history, OperationType.FAULT);
+        for (Operation fault : faults) {
+            if (!fault.isOk()) {
+                findings.doubt(fault + ", " + fault.text("fault") + ": " + fault.text("error"));
+            }
+        }
+        return findings.result(
+                "faults",
+                faults.stream().filter(Operation::isOk).count()
+                        + " of "
+                        + faults.size()
+                        + " had an effect");
+    }
+
+    /** The cluster recovers from every fault, and a process exits only where that is its documented reaction. */
+    public static CheckResult liveness(List<Operation> history) {
+        CheckResult.Findings findings = new CheckResult.Findings();
+        List<Operation> recoveries = Operation.all(history, OperationType.RECOVER);
+        for (OperationType type :
+                List.of(
+                        OperationType.RECOVER,
+                        OperationType.FAILOVER,
+                        OperationType.SWITCHOVER,
+                        OperationType.RECONCILE)) {
+            Operation.all(history, type).stream()
+                    .filter(op -> op.outcome() != Outcome.OK)
+                    .forEach(op -> findings.violation(op + ": " + op.text("error")));
+        }
+        List<Operation> exits = Operation.all(history, OperationType.EXIT);
+        for (Operation exit : exits) {
+            if (Operation.all(history, OperationType.FAULT).stream()
+                    .noneMatch(fault -> explains(fault, exit))) {
+                findings.violation(
+                        exit
+                                + " with code "
+                                + exit.number("code")
+                                + "; see logs/"
+                                + exit.text("log")
+                                + ".");
+            }
+        }
+        findings.requireAny(recoveries, "recovery");
+        return findings.result(
+                "liveness", recoveries.size() + " recoveries, " + exits.size() + " exits");
+    }
+
+    private static boolean explains(Operation fault, Operation exit) {
+        return fault.flag("mayExit")
+                && fault.list("machines").contains(exit.node())
+                && exit.start() > fault.start()
+                && exit.start() < fault.end() + EXIT_MICROS;
+    }
+}

@@ -1,0 +1,25 @@
+package io.holdfast.harness.history;
+
+/** An operation did not end as OK. */
+public final class OperationFailed extends Exception {
+    private final Outcome outcome;
+
+    private OperationFailed(Outcome outcome, String message) {
+        super(message);
+        this.outcome = outcome;
+    }
+
+    /** It had no effect. */
+    public static OperationFailed certainly(String message) {
+        return new OperationFailed(Outcome.FAILED, message);
+    }
+
+    /** It may have had one. */
+    public static OperationFailed perhaps(String message) {
+        return new OperationFailed(Outcome.UNKNOWN, message);
+    }
+
+    Outcome outcome() {
+        return outcome;
+    }
+}
