@@ -1,0 +1,307 @@
+package io.holdfast.harness;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.harness.bug.PlantedBug;
+import io.holdfast.harness.checker.Verdict;
+import io.holdfast.harness.cluster.ClusterSpec.Backend;
+import io.holdfast.harness.cluster.Layout;
+import io.holdfast.harness.fault.Fault;
+import io.holdfast.harness.fault.FaultChoice;
+import io.holdfast.harness.history.Names;
+import io.holdfast.harness.workload.Workload;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** The command line of {@code ops/chaos}. */
+@Command(
+        name = "ops/chaos",
+        sortOptions = false,
+        usageHelpWidth = 100,
+        description =
+                "Runs workloads against a real cluster under faults, and checks the history. Needs root. See docs/chaos.md.",
+        footer = {
+            "",
+            "Exit code: 0 valid, 1 invalid, 2 usage, 3 unknown.",
+            "",
+            "Example: ops/chaos --workload register --fault partition,kill --seed 7 --minutes 5",
+            "         ops/chaos --suite matrix --layout witness --backend containers",
+            "         ops/chaos --soak 8h"
+        })
+public final class ChaosCommand implements Callable<Integer> {
+    /** A soak is checked in runs of this length, so that a history fits in memory and on a page. */
+    private static final double SOAK_RUN_MINUTES = 10;
+
+    private static final double MOST_MINUTES = 60;
+
+    @Option(
+            names = "--list",
+            description = "List the workloads, faults, layouts, suites and planted bugs.")
+    private boolean list;
+
+    @Option(
+            names = "--workload",
+            paramLabel = "NAME,...",
+            description = "Workloads that run together. Default: all.")
+    private String workloads = "all";
+
+    @Option(
+            names = "--fault",
+            paramLabel = "NAME[:TARGET],...",
+            description = "Faults that take turns, or none. Default: all.")
+    private String faults = "all";
+
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            description = "Decides the faults and the operations. Default: random; 1 for a suite.")
+    private @Nullable Long seed;
+
+    @Option(
+            names = "--minutes",
+            paramLabel = "N",
+            description =
+                    "How long to inject faults, at most 60; longer until each has had its turn. Default: 2.")
+    private double minutes = 2;
+
+    @Option(
+            names = "--layout",
+            paramLabel = "NAME",
+            description = "two-nodes (default), six-nodes, witness or pool.")
+    private Layout layout = Layout.TWO_NODES;
+
+    @Option(
+            names = "--backend",
+            paramLabel = "NAME",
+            description = "namespaces (default), or containers of the shipped images.")
+    private Backend backend = Backend.NAMESPACES;
+
+    @Option(names = "--plant", paramLabel = "BUG", description = "Plant a bug in the servers.")
+    private @Nullable PlantedBug bug;
+
+    @Option(
+            names = "--suite",
+            paramLabel = "NAME",
+            description = "A fixed list of runs: ci, layouts, matrix or bugs.")
+    private @Nullable Suite suite;
+
+    @Option(
+            names = "--soak",
+            paramLabel = "TIME",
+            description =
+                    "Ten-minute runs with rising seeds on one cluster, for as long as 90m or 8h, or until one is not valid.")
+    private @Nullable Duration soak;
+
+    @Option(
+            names = "--out",
+            paramLabel = "FOLDER",
+            description = "Where each run leaves a folder. Default: target/chaos.")
+    private Path results = Path.of(System.getProperty("holdfast.sources", "."), "target", "chaos");
+
+    @Option(
+            names = "--json",
+            description = "Print one JSON line for each run. Progress goes to standard error.")
+    private boolean json;
+
+    /** Lets ops/chaos report a usage error before it spends minutes on images. */
+    @Option(names = "--check-usage", hidden = true)
+    private boolean checkUsage;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help.")
+    boolean help;
+
+    private final CommandLine line = new CommandLine(this);
+
+    private ChaosCommand() {
+        convert(Layout.class, name -> Names.parse(Layout.class, name));
+        convert(Backend.class, name -> Names.parse(Backend.class, name));
+        convert(PlantedBug.class, name -> Names.parse(PlantedBug.class, name));
+        convert(Suite.class, name -> Names.parse(Suite.class, name));
+        convert(Duration.class, ChaosCommand::duration);
+        line.setOverwrittenOptionsAllowed(false)
+                .setExitCodeExceptionMapper(_ -> exitCode(Verdict.UNKNOWN));
+        line.setParameterExceptionHandler((error, _) -> {
+            line.getErr().println("ops/chaos: " + error.getMessage() + "\nSee: ops/chaos --help");
+            return CommandLine.ExitCode.USAGE;
+        });
+    }
+
+    public static void main(String[] args) {
+        System.exit(commandLine().execute(args));
+    }
+
+    static CommandLine commandLine() {
+        return new ChaosCommand().line;
+    }
+
+    private <T> void convert(Class<T> type, Function<String, T> parser) {
+        line.registerConverter(
+                type,
+                text -> {
+                    try {
+                        return parser.apply(text);
+                    } catch (IllegalArgumentException e) {
+                        throw new CommandLine.TypeConversionException(e.getMessage());
+                    }
+                });
+    }
+
+    private static Duration duration(String text) {
+        if (!text.matches("[1-9][0-9]{0,4}[mh]")) {
+            throw new IllegalArgumentException("'" + text + "' is no time such as 90m or 8h");
+        }
+        return Duration.parse("PT" + text);
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        PrintWriter out = line.getOut();
+        if (list) {
+            out.print(
+                    json
+                            ? new ObjectMapper().writeValueAsString(Listing.json()) + "\n"
+                            : Listing.text());
+            out.flush();
+            return 0;
+        }
+        Iterator<RunSpec> runs = runs();
+        if (checkUsage) {
+            return 0;
+        }
+        long end = soak == null ? Long.MAX_VALUE : System.currentTimeMillis() + soak.toMillis();
+        Verdict worst = Verdict.VALID;
+        int passed = 0;
+        int failed = 0;
+        try (RunSeries series = new RunSeries(results, line.getErr()::println)) {
+            RunSpec spec = runs.next();
+            while (spec != null) {
+                RunSpec next = runs.hasNext() ? runs.next() : null;
+                RunResult result =
+                        series.play(spec, Optional.ofNullable(next).map(RunSpec::cluster));
+                out.print(
+                        json
+                                ? new ObjectMapper().writeValueAsString(result.json()) + "\n"
+                                : result.text());
+                Verdict verdict = result.verdict();
+                if (suite == Suite.BUGS) {
+                    verdict = result.foundItsBug() ? Verdict.VALID : Verdict.INVALID;
+                    line.getErr()
+                            .println(
+                                    result.foundItsBug()
+                                            ? "The planted bug was found."
+                                            : "The planted bug was NOT found.");
+                }
+                out.flush();
+                worst = verdict.compareTo(worst) > 0 ? verdict : worst;
+                passed += verdict == Verdict.VALID ? 1 : 0;
+                failed += verdict == Verdict.VALID ? 0 : 1;
+                spec =
+                        soak != null && (failed > 0 || System.currentTimeMillis() >= end)
+                                ? null
+                                : next;
+            }
+        }
+        line.getErr().println("chaos: " + passed + " passed, " + failed + " failed");
+        return exitCode(worst);
+    }
+
+    private static int exitCode(Verdict verdict) {
+        return switch (verdict) {
+            case VALID -> 0;
+            case INVALID -> 1;
+            case UNKNOWN -> 3;
+        };
+    }
+
+    private Iterator<RunSpec> runs() {
+        if (suite != null) {
+            refuseWith("--suite", "--workload", "--fault", "--minutes", "--plant", "--soak");
+            if (suite == Suite.LAYOUTS || suite == Suite.BUGS) {
+                refuseWith("--suite " + Names.of(suite), "--layout");
+            }
+            return suite.runs(layout, backend, seed == null ? 1 : seed).iterator();
+        }
+        if (!(minutes > 0 && minutes <= MOST_MINUTES)) {
+            throw new ParameterException(
+                    line, "--minutes must be above 0 and at most 60; for longer, use --soak");
+        }
+        if (soak != null) {
+            refuseWith("--soak", "--minutes");
+        }
+        double length =
+                soak == null ? minutes : Math.min(SOAK_RUN_MINUTES, (double) soak.toMinutes());
+        long first = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
+        Set<Workload> chosen =
+                workloads.equals("all")
+                        ? EnumSet.allOf(Workload.class)
+                        : Set.copyOf(
+                                parse(
+                                        "--workload",
+                                        workloads,
+                                        name -> Names.parse(Workload.class, name)));
+        List<FaultChoice> choices =
+                switch (faults) {
+                    case "none" -> List.of();
+                    case "all" ->
+                            Arrays.stream(Fault.values())
+                                    .map(fault -> new FaultChoice(fault, Optional.empty()))
+                                    .toList();
+                    default -> parse("--fault", faults, FaultChoice::parse);
+                };
+        return LongStream.iterate(first, n -> n + 1)
+                .limit(soak == null ? 1 : Long.MAX_VALUE)
+                .mapToObj(n ->
+                        new RunSpec(
+                                layout,
+                                backend,
+                                Optional.ofNullable(bug),
+                                chosen,
+                                choices,
+                                n,
+                                length))
+                .iterator();
+    }
+
+    private <T> List<T> parse(String option, String names, Function<String, T> parser) {
+        try {
+            return Arrays.stream(names.split(",", -1))
+                    .map(String::strip)
+                    .map(parser)
+                    .distinct()
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(
+                    line, "Invalid value for option '" + option + "': " + e.getMessage(), e);
+        }
+    }
+
+    private void refuseWith(String option, String... others) {
+        String given =
+                Arrays.stream(others)
+                        .filter(line.getParseResult()::hasMatchedOption)
+                        .collect(Collectors.joining(", "));
+        if (!given.isEmpty()) {
+            throw new ParameterException(line, option + " cannot be combined with " + given);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.holdfast.harness;
+
+import io.holdfast.harness.checker.CheckResult;
+import io.holdfast.harness.checker.Verdict;
+import io.holdfast.harness.history.Names;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A run's verdicts, and the folder with its history, logs and page. */
+record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
+    private static final int SHOWN_PROBLEMS = 3;
+
+    Verdict verdict() {
+        return Verdict.of(checks);
+    }
+
+    /** Whether the checker that should find the planted bug has found a violation. */
+    boolean foundItsBug() {
+        return spec.bug()
+                .map(bug -> Names.of(Suite.finder(bug)))
+                .filter(name ->
+                        checks.stream()
+                                .anyMatch(check ->
+                                        check.name().equals(name)
+                                                && check.verdict() == Verdict.INVALID))
+                .isPresent();
+    }
+
+    String text() {
+        StringBuilder text = new StringBuilder();
+        for (CheckResult check : checks) {
+            text.append(
+                    "  %-8s %-9s %s%n"
+                            .formatted(Names.of(check.verdict()), check.name(), check.summary()));
+            check.problems().stream()
+                    .limit(SHOWN_PROBLEMS)
+                    .forEach(problem -> text.append("           ! ").append(problem).append('\n'));
+            if (check.problems().size() > SHOWN_PROBLEMS) {
+                text.append(
+                        "           ! and %d more, in result.json%n"
+                                .formatted(check.problems().size() - SHOWN_PROBLEMS));
+            }
+        }
+        return text + Names.of(verdict()) + ": " + folder.resolve("report.html") + "\n";
+    }
+
+    Map<String, Object> json() {
+        return new TreeMap<>(
+                Map.of(
+                        "verdict", Names.of(verdict()),
+                        "command", spec.command(),
+                        "folder", folder.toString(),
+                        "checks",
+                                checks.stream()
+                                        .map(check ->
+                                                new TreeMap<>(
+                                                        Map.of(
+                                                                "name",
+                                                                check.name(),
+                                                                "verdict",
+                                                                Names.of(check.verdict()),
+                                                                "summary",
+                                                                check.summary(),
+                                                                "problems",
+                                                                check.problems())))
+                                        .toList()));
+    }
+}

@@ -1,0 +1,104 @@
+package io.holdfast.harness;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.harness.checker.CheckResult;
+import io.holdfast.harness.checker.Verdict;
+import io.holdfast.harness.cluster.ClusterSpec;
+import io.holdfast.harness.cluster.ClusterUnderTest;
+import io.holdfast.harness.history.History;
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.report.ReportPage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Plays runs one after another and saves their results. A cluster is used again while its runs are valid. */
+final class RunSeries implements AutoCloseable {
+    private final Path results;
+    private final Consumer<String> progress;
+    private @Nullable ClusterUnderTest cluster;
+
+    RunSeries(Path results, Consumer<String> progress) {
+        this.results = results;
+        this.progress = progress;
+        Runtime.getRuntime().addShutdownHook(new Thread(this::closeAtExit));
+    }
+
+    /** Removes the cluster and its disks after Ctrl-C, too. */
+    private void closeAtExit() {
+        try {
+            close();
+        } catch (IOException e) {
+            progress.accept("The cluster's temporary folder was not removed: " + e.getMessage());
+        }
+    }
+
+    /** @param next the cluster that the following run needs, if there is one */
+    RunResult play(RunSpec spec, Optional<ClusterSpec> next)
+            throws IOException, InterruptedException {
+        String time =
+                DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss")
+                        .format(LocalDateTime.now(ZoneId.systemDefault()));
+        Path folder = Files.createDirectories(results.resolve(time + "-" + spec.name()));
+        Path repeat =
+                Files.writeString(
+                        folder.resolve("repeat.sh"),
+                        "#!/bin/sh\n# From the root of the checkout.\nexec "
+                                + spec.command()
+                                + "\n");
+        Files.setPosixFilePermissions(repeat, PosixFilePermissions.fromString("rwxr-xr-x"));
+        progress.accept("== " + spec.command());
+        boolean reuse = next.equals(Optional.of(spec.cluster()));
+        List<CheckResult> checks;
+        List<Operation> operations = List.of();
+        List<String> machines = List.of();
+        try {
+            if (cluster == null) {
+                progress.accept("starting the cluster");
+                cluster = ClusterUnderTest.start(spec.cluster(), folder.resolve("logs"));
+            }
+            machines = cluster.machines().all();
+            try (History history = new History(folder.resolve("history.jsonl"))) {
+                checks = new ChaosRun(spec, cluster, history, progress).play(reuse);
+                operations = history.operations();
+            }
+            cluster.copyLogs(folder.resolve("logs"));
+        } catch (IOException | FaultUnavailable e) {
+            checks =
+                    List.of(
+                            new CheckResult(
+                                    "harness",
+                                    Verdict.UNKNOWN,
+                                    "the run could not be made",
+                                    List.of(String.valueOf(e.getMessage()))));
+        }
+        RunResult result = new RunResult(spec, folder, checks);
+        Files.writeString(
+                folder.resolve("report.html"),
+                ReportPage.render(spec.command(), checks, machines, operations));
+        new ObjectMapper()
+                .writerWithDefaultPrettyPrinter()
+                .writeValue(folder.resolve("result.json").toFile(), result.json());
+        if (!reuse || result.verdict() != Verdict.VALID) {
+            close();
+        }
+        return result;
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        if (cluster != null) {
+            cluster.close();
+            cluster = null;
+        }
+    }
+}

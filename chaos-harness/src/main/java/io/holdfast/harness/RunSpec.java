@@ -1,0 +1,79 @@
+package io.holdfast.harness;
+
+import io.holdfast.harness.bug.PlantedBug;
+import io.holdfast.harness.cluster.ClusterSpec;
+import io.holdfast.harness.cluster.Layout;
+import io.holdfast.harness.fault.Fault;
+import io.holdfast.harness.fault.FaultChoice;
+import io.holdfast.harness.history.Names;
+import io.holdfast.harness.workload.Workload;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Everything that defines a run.
+ *
+ * @param minutes for how long faults are injected at least
+ */
+record RunSpec(
+        Layout layout,
+        ClusterSpec.Backend backend,
+        Optional<PlantedBug> bug,
+        Set<Workload> workloads,
+        List<FaultChoice> faults,
+        long seed,
+        double minutes) {
+    RunSpec {
+        workloads = Workload.withPrerequisites(workloads);
+    }
+
+    Duration duration() {
+        return Duration.ofMillis(Math.round(minutes * 60_000));
+    }
+
+    ClusterSpec cluster() {
+        return new ClusterSpec(
+                layout,
+                backend,
+                faults.stream().anyMatch(choice -> choice.fault() == Fault.CLOCK),
+                bug);
+    }
+
+    /** Short enough for a folder. */
+    String name() {
+        String what =
+                bug.map(Names::of)
+                        .orElse(
+                                faults.size() == 1
+                                        ? Names.of(faults.getFirst().fault())
+                                        : faults.size() + "-faults");
+        return Names.of(layout) + "-" + what + "-" + seed;
+    }
+
+    /** The command that repeats it. */
+    String command() {
+        return "ops/chaos --workload "
+                + (workloads.size() == Workload.values().length
+                        ? "all"
+                        : workloads.stream().map(Names::of).collect(Collectors.joining(",")))
+                + " --fault "
+                + (faults.isEmpty()
+                        ? "none"
+                        : faults.stream()
+                                .map(FaultChoice::toString)
+                                .collect(Collectors.joining(",")))
+                + " --seed "
+                + seed
+                + " --minutes "
+                + BigDecimal.valueOf(minutes).stripTrailingZeros().toPlainString()
+                + " --layout "
+                + Names.of(layout)
+                + " --backend "
+                + Names.of(backend)
+                + bug.map(planted -> " --plant " + Names.of(planted)).orElse("");
+    }
+}

@@ -1,0 +1,129 @@
+package io.holdfast.harness;
+
+import io.holdfast.harness.bug.PlantedBug;
+import io.holdfast.harness.cluster.ClusterSpec.Backend;
+import io.holdfast.harness.cluster.Layout;
+import io.holdfast.harness.fault.Fault;
+import io.holdfast.harness.fault.FaultChoice;
+import io.holdfast.harness.workload.Workload;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Named lists of runs. */
+enum Suite {
+    CI("ten minutes of all workloads on two nodes, first in namespaces and then in containers"),
+    LAYOUTS("mixed faults on six nodes, with a witness, and with a pool"),
+    MATRIX("every fault in a run of its own, with all workloads"),
+    BUGS("each planted bug; passes when all are found");
+
+    private final String description;
+
+    Suite(String description) {
+        this.description = description;
+    }
+
+    String description() {
+        return description;
+    }
+
+    List<RunSpec> runs(Layout layout, Backend backend, long seed) {
+        return switch (this) {
+            case CI ->
+                    List.of(
+                            backend == Backend.NAMESPACES
+                                    ? run(
+                                            layout,
+                                            backend,
+                                            "kill,pause,partition,one-way,delay,loss,full-disk,power-loss,bit-rot,wipe,site-loss,forced-failover:partitioned,switchover",
+                                            seed,
+                                            5)
+                                    : run(
+                                            layout,
+                                            backend,
+                                            "kill,partition,power-loss,site-loss",
+                                            seed,
+                                            2));
+            case LAYOUTS ->
+                    Stream.of(Layout.SIX_NODES, Layout.WITNESS, Layout.POOL)
+                            .map(shape ->
+                                    run(
+                                            shape,
+                                            backend,
+                                            "kill,pause,partition,bridge,site-loss",
+                                            seed,
+                                            1))
+                            .toList();
+            // The clock comes last, because it needs a cluster of its own.
+            case MATRIX ->
+                    Stream.concat(
+                                    Arrays.stream(Fault.values())
+                                            .filter(fault -> fault != Fault.CLOCK),
+                                    Stream.of(Fault.CLOCK))
+                            .map(fault ->
+                                    new RunSpec(
+                                            layout,
+                                            backend,
+                                            Optional.empty(),
+                                            EnumSet.allOf(Workload.class),
+                                            List.of(new FaultChoice(fault, Optional.empty())),
+                                            seed,
+                                            0.25))
+                            .toList();
+            case BUGS ->
+                    Arrays.stream(PlantedBug.values())
+                            .map(bug -> hunt(bug, backend, seed))
+                            .toList();
+        };
+    }
+
+    private static RunSpec run(
+            Layout layout, Backend backend, String faults, long seed, double minutes) {
+        return new RunSpec(
+                layout,
+                backend,
+                Optional.empty(),
+                EnumSet.allOf(Workload.class),
+                faults(faults),
+                seed,
+                minutes);
+    }
+
+    /** The workload whose checker must find a bug. */
+    static Workload finder(PlantedBug bug) {
+        return switch (bug) {
+            case NO_FSYNC -> Workload.BACKUPS;
+            case NO_EPOCH_CHECK -> Workload.FENCING;
+            case ACK_WITHOUT_PROMISE -> Workload.FORK;
+            case SWEEP_AFTER_ONE_MARK -> Workload.GC;
+            case OUTBOX_OUTSIDE_TRANSACTION -> Workload.CATALOG;
+        };
+    }
+
+    private static RunSpec hunt(PlantedBug bug, Backend backend, long seed) {
+        String fault =
+                switch (bug) {
+                    case NO_FSYNC -> "power-loss:all";
+                    case NO_EPOCH_CHECK -> "switchover";
+                    case ACK_WITHOUT_PROMISE -> "forced-failover:connected";
+                    case SWEEP_AFTER_ONE_MARK -> "kill:agent";
+                    case OUTBOX_OUTSIDE_TRANSACTION -> "kill:leader";
+                };
+        // The probe's protected backup and frequent writes give each bug something to lose.
+        return new RunSpec(
+                Layout.TWO_NODES,
+                backend,
+                Optional.of(bug),
+                Set.of(finder(bug), Workload.RECOVERY),
+                faults(fault),
+                seed,
+                0.4);
+    }
+
+    private static List<FaultChoice> faults(String names) {
+        return Arrays.stream(names.split(",")).map(FaultChoice::parse).toList();
+    }
+}

@@ -1,0 +1,48 @@
+package io.holdfast.harness.cluster;
+
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.time.Duration;
+
+/** Repeats a call until the cluster lets it succeed. */
+public final class Await {
+    private static final Duration INTERVAL = Duration.ofMillis(200);
+
+    private Await() {}
+
+    /** A call that throws while it is too early. */
+    public interface Attempt<T> {
+        T get() throws OperationFailed, CliDriver.CommandFailed, IOException, InterruptedException;
+    }
+
+    /**
+     * Returns the first result.
+     *
+     * @throws OperationFailed with the last error, when the time is over
+     */
+    public static <T> T result(Duration patience, Attempt<T> attempt)
+            throws OperationFailed, IOException, InterruptedException {
+        long end = System.nanoTime() + patience.toNanos();
+        while (true) {
+            try {
+                return attempt.get();
+            } catch (OperationFailed | CliDriver.CommandFailed | ApiException | RemoteException e) {
+                if (System.nanoTime() > end) {
+                    throw OperationFailed.perhaps(
+                            "after " + patience.toSeconds() + " s: " + e.getMessage());
+                }
+            }
+            Thread.sleep(INTERVAL);
+        }
+    }
+
+    /** For use within an attempt. */
+    public static void require(boolean condition, String otherwise) throws OperationFailed {
+        if (!condition) {
+            throw OperationFailed.certainly(otherwise);
+        }
+    }
+}

@@ -1,0 +1,333 @@
+package io.holdfast.harness.cluster;
+
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import com.google.common.io.MoreFiles;
+import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.harness.history.History;
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.Outcome;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.VerificationView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/** Backs up, restores, expires and verifies at the active site, and records each of these. Thread-safe. */
+public final class BackupClient {
+    private static final Duration JOB = Duration.ofSeconds(20);
+    private static final Duration CALL = Duration.ofSeconds(8);
+    private static final Duration PROTECTION = Duration.ofSeconds(60);
+
+    /** A first job can fail on a connection that a fault has broken. */
+    private static final int REQUIRED_RESTORE_ATTEMPTS = 4;
+
+    private final ClusterUnderTest cluster;
+    private final History history;
+    private final NodeMonitor monitor;
+    private final Path files;
+    private final Set<String> live = ConcurrentHashMap.newKeySet();
+    private final Set<String> shownProtected = ConcurrentHashMap.newKeySet();
+
+    BackupClient(ClusterUnderTest cluster, History history, NodeMonitor monitor, Path files) {
+        this.cluster = cluster;
+        this.history = history;
+        this.monitor = monitor;
+        this.files = files;
+    }
+
+    /** An empty folder on the client. */
+    public Path newFolder() throws IOException {
+        return Files.createTempDirectory(files, "folder");
+    }
+
+    /** Backs up a folder without subfolders. After an unknown outcome, a job may still read it. */
+    public Operation backUp(String client, Path source)
+            throws OperationFailed, IOException, InterruptedException {
+        String node = monitor.activeNode();
+        long bytes = 0;
+        for (Path file : list(source)) {
+            bytes += Files.size(file);
+        }
+        Operation op =
+                history.invoke(
+                                client,
+                                OperationType.BACKUP,
+                                node,
+                                Map.of("content", hash(source), "bytes", bytes))
+                        .perform(
+                                JOB,
+                                () -> {
+                                    JobView job =
+                                            awaitEnd(
+                                                    cluster.api(node)
+                                                            .startBackup(
+                                                                    new Requests.Backup(
+                                                                            ClusterUnderTest.CLIENT,
+                                                                            source.toString(),
+                                                                            "incremental",
+                                                                            null)));
+                                    if (job.state() != JobView.State.COMPLETE) {
+                                        // A checkpointed job is continued, and one that a failover
+                                        // cancelled may complete at the old site.
+                                        throw OperationFailed.perhaps(
+                                                job.state() + ": " + job.message());
+                                    }
+                                    return Map.of(
+                                            "piece",
+                                            Objects.requireNonNull(job.piece()).toString(),
+                                            "epoch",
+                                            job.epoch());
+                                });
+        if (op.isOk()) {
+            live.add(op.text("piece"));
+        }
+        return op;
+    }
+
+    /** Backs up one new file of random bytes, and returns the piece once it is DR_PROTECTED. */
+    public String protectedBackup(String client, long bytes, long seed)
+            throws OperationFailed, IOException, InterruptedException {
+        Path source = newFolder();
+        TreeMutator.writeRandom(source.resolve("file"), bytes, seed);
+        String piece =
+                Await.result(
+                        SiteOperator.PATIENCE,
+                        () -> {
+                            Operation backup = backUp(client, source);
+                            Await.require(backup.isOk(), backup.text("error"));
+                            return backup.text("piece");
+                        });
+        awaitProtected(client, Set.of(piece));
+        return piece;
+    }
+
+    /** Records the backups that are newly shown as DR_PROTECTED. */
+    public void listProtected(String client) throws OperationFailed, InterruptedException {
+        String node = monitor.activeNode();
+        Operation list =
+                history.invoke(client, OperationType.LIST_PROTECTED, node, Map.of())
+                        .perform(
+                                CALL,
+                                () ->
+                                        Map.of(
+                                                "pieces",
+                                                pieces(node).stream()
+                                                        .filter(piece ->
+                                                                piece.protection()
+                                                                        == Protection.DR_PROTECTED)
+                                                        .map(piece -> piece.piece().toString())
+                                                        .filter(piece ->
+                                                                live.contains(piece)
+                                                                        && !shownProtected.contains(
+                                                                                piece))
+                                                        .toList()));
+        shownProtected.addAll(list.list("pieces"));
+    }
+
+    private List<PieceView> pieces(String node) {
+        return cluster.api(node).pieces(new Requests.PieceFilter(null, Requests.PieceFilter.MOST));
+    }
+
+    /** Waits until these backups are shown as DR_PROTECTED. */
+    public void awaitProtected(String client, Set<String> pieces)
+            throws OperationFailed, IOException, InterruptedException {
+        Await.result(
+                PROTECTION,
+                () -> {
+                    listProtected(client);
+                    Await.require(
+                            shownProtected.containsAll(pieces), "not all backups are DR_PROTECTED");
+                    return true;
+                });
+    }
+
+    /** The acknowledged backups that no client has begun to expire. */
+    public Set<String> live() {
+        return Set.copyOf(live);
+    }
+
+    /** Whether a backup has been shown as DR_PROTECTED. */
+    public boolean isProtected(String piece) {
+        return shownProtected.contains(piece);
+    }
+
+    /** A restore that a fault may prevent. */
+    public Operation restore(String client, String piece)
+            throws OperationFailed, InterruptedException {
+        String node = monitor.activeNode();
+        return history.invoke(client, OperationType.RESTORE, node, Map.of("piece", piece))
+                .perform(JOB, () -> restoreAt(node, piece));
+    }
+
+    /** Restores backups that must be restorable now, and returns false at the first that is not. */
+    public boolean requireRestores(String client, List<String> pieces) throws InterruptedException {
+        for (String piece : pieces) {
+            Operation op =
+                    history.invoke(
+                                    client,
+                                    OperationType.RESTORE,
+                                    "",
+                                    Map.of("piece", piece, "required", true))
+                            .perform(
+                                    SiteOperator.TIMEOUT,
+                                    () -> {
+                                        for (int attempt = 1; ; attempt++) {
+                                            try {
+                                                return restoreAt(
+                                                        Await.result(
+                                                                SiteOperator.PATIENCE,
+                                                                monitor::activeNode),
+                                                        piece);
+                                            } catch (OperationFailed | ApiException e) {
+                                                if (attempt == REQUIRED_RESTORE_ATTEMPTS
+                                                        || !live.contains(piece)) {
+                                                    throw OperationFailed.certainly(
+                                                            String.valueOf(e.getMessage()));
+                                                }
+                                                Thread.sleep(Duration.ofSeconds(2L * attempt));
+                                            }
+                                        }
+                                    });
+            if (!op.isOk() && live.contains(piece)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private Map<String, Object> restoreAt(String node, String piece)
+            throws OperationFailed, IOException, InterruptedException {
+        Path target = files.resolve("restored-" + UUID.randomUUID());
+        JobView job =
+                awaitEnd(
+                        cluster.api(node)
+                                .startRestore(
+                                        new Requests.Restore(
+                                                UUID.fromString(piece),
+                                                ClusterUnderTest.CLIENT,
+                                                target.toString(),
+                                                null,
+                                                List.of(),
+                                                null,
+                                                false,
+                                                false,
+                                                null,
+                                                null)));
+        Await.require(job.state() == JobView.State.COMPLETE, job.state() + ": " + job.message());
+        if (!Files.isDirectory(target)) {
+            return Map.of("content", "nothing");
+        }
+        String content = hash(target);
+        MoreFiles.deleteRecursively(target);
+        return Map.of("content", content);
+    }
+
+    private JobView awaitEnd(JobView started)
+            throws OperationFailed, IOException, InterruptedException {
+        return Await.result(
+                SiteOperator.PATIENCE,
+                () -> {
+                    JobView job = cluster.api(monitor.activeNode()).job(started.id());
+                    Await.require(
+                            job.state() != JobView.State.OPEN, "job " + job.id() + " is open");
+                    return job;
+                });
+    }
+
+    /** Expires a backup. */
+    public Operation expire(String client, String piece)
+            throws OperationFailed, InterruptedException {
+        String node = monitor.activeNode();
+        History.Pending pending =
+                history.invoke(client, OperationType.EXPIRE, node, Map.of("piece", piece));
+        live.remove(piece);
+        Operation op =
+                pending.perform(
+                        CALL,
+                        () ->
+                                Map.of(
+                                        "level",
+                                        cluster.api(node)
+                                                .expire(
+                                                        new Requests.Expire(
+                                                                List.of(UUID.fromString(piece)),
+                                                                null,
+                                                                "chaos drill"))
+                                                .level()
+                                                .name()));
+        if (op.outcome() == Outcome.FAILED) {
+            live.add(piece);
+        }
+        return op;
+    }
+
+    /** Expires all backups, unrecorded, so that the next run starts with none. */
+    public void expireAll() throws OperationFailed, IOException, InterruptedException {
+        Await.result(
+                SiteOperator.PATIENCE,
+                () -> {
+                    String node = monitor.activeNode();
+                    List<UUID> pieces =
+                            pieces(node).stream()
+                                    .filter(piece -> !piece.keptAt().isEmpty() && !piece.ending())
+                                    .map(PieceView::piece)
+                                    .limit(Requests.MAX_EXPIRING)
+                                    .toList();
+                    return pieces.isEmpty()
+                            ? pieces
+                            : cluster.api(node)
+                                    .expire(new Requests.Expire(pieces, null, "chaos drill"));
+                });
+        ClusterMachines.run("rm", "-rf", files.toString());
+    }
+
+    /** Reads all stores to their end, unrecorded. */
+    public VerificationView verify(boolean heal)
+            throws OperationFailed, IOException, InterruptedException {
+        Requests.Verify request = new Requests.Verify(UUID.randomUUID(), null, heal);
+        return Await.result(
+                SiteOperator.PATIENCE,
+                () -> {
+                    VerificationView view = cluster.api(monitor.activeNode()).verify(request);
+                    Await.require(
+                            view.stores().stream()
+                                    .allMatch(store -> store.ended() || store.problem() != null),
+                            "the verification has not ended");
+                    return view;
+                });
+    }
+
+    private static List<Path> list(Path folder) throws IOException {
+        try (Stream<Path> entries = Files.list(folder)) {
+            return entries.sorted().toList();
+        }
+    }
+
+    /** Of the names and bytes of a folder's files. */
+    private static String hash(Path folder) throws IOException {
+        Hasher hasher = Hashing.sha256().newHasher();
+        for (Path file : list(folder)) {
+            hasher.putString(
+                            file.getFileName() + "/" + Files.size(file) + "/",
+                            StandardCharsets.UTF_8)
+                    .putBytes(Files.readAllBytes(file));
+        }
+        return hasher.hash().toString();
+    }
+}

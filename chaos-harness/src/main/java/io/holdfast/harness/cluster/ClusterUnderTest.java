@@ -1,0 +1,197 @@
+package io.holdfast.harness.cluster;
+
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.ClusterLayout;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.client.RestClient;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** A running cluster, set up by the commands that an operator would type, and that operator's access to it. */
+public final class ClusterUnderTest implements AutoCloseable {
+    /** The cluster's one client. */
+    public static final String CLIENT = "crit";
+
+    private static final int REST_PORT = 8443;
+    private static final Duration START = Duration.ofMinutes(4);
+
+    private final ClusterSpec spec;
+    private final ClusterLayout profile;
+    private final ClusterMachines machines;
+    private final CliDriver cli;
+    private final TlsMaterial operator;
+    private final HttpClient http;
+
+    private ClusterUnderTest(ClusterSpec spec, ClusterMachines machines, Path passphrase)
+            throws IOException, CliDriver.CommandFailed {
+        this.spec = spec;
+        this.profile = spec.layout().profile();
+        this.machines = machines;
+        this.cli = new CliDriver(new InProcessCli(), _ -> {}, machines.programs().cluster());
+        cli.init(profile.name(), passphrase, profile.hosts());
+        this.operator = TlsMaterial.load(OperatorContext.read(cli.context()).identity());
+        this.http = TlsIdentity.pool(operator);
+    }
+
+    /**
+     * Starts a cluster in a temporary folder.
+     *
+     * @param logs where the logs are copied if it does not start
+     */
+    public static ClusterUnderTest start(ClusterSpec spec, Path logs)
+            throws IOException, FaultUnavailable, InterruptedException {
+        Path folder = Files.createTempDirectory("holdfast-chaos-");
+        Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
+        ClusterMachines machines = new ClusterMachines(spec, folder);
+        boolean started = false;
+        try {
+            ClusterUnderTest cluster = new ClusterUnderTest(spec, machines, passphrase);
+            cluster.startServers();
+            cluster.addClient();
+            cluster.addPool(passphrase);
+            started = true;
+            return cluster;
+        } catch (CliDriver.CommandFailed | OperationFailed e) {
+            throw new IOException("The cluster did not start: " + e.getMessage(), e);
+        } finally {
+            if (!started) {
+                copyLogs(machines, logs);
+                machines.close();
+            }
+        }
+    }
+
+    private void startServers()
+            throws IOException, FaultUnavailable, InterruptedException, OperationFailed {
+        for (String node : profile.servers()) {
+            Site site =
+                    profile.local().contains(node)
+                            ? Site.LOCAL
+                            : profile.dr().contains(node) ? Site.DR : Site.WITNESS;
+            machines.addServer(node, site, profile.addresses(node));
+        }
+        Await.result(
+                START,
+                () -> {
+                    Await.require(api("l1").health().writable(), "l1 is not writable");
+                    return true;
+                });
+    }
+
+    private void addClient() throws IOException, CliDriver.CommandFailed {
+        Path source = Files.createDirectories(machines.clientFiles().resolve("source"));
+        Files.writeString(
+                source.resolve("readme"), "The client's own source, for scheduled backups.\n");
+        cli.addClient(
+                CLIENT,
+                source,
+                "--address",
+                "10.10.11.22:3456",
+                "--dr-address",
+                "10.50.4.22:3456",
+                "--critical");
+        machines.addAgent(CLIENT + "-local", Site.LOCAL, "10.10.11.22");
+        machines.addAgent(CLIENT + "-dr", Site.DR, "10.50.4.22");
+    }
+
+    private void addPool(Path passphrase)
+            throws IOException,
+                    CliDriver.CommandFailed,
+                    FaultUnavailable,
+                    InterruptedException,
+                    OperationFailed {
+        List<String> members = new ArrayList<>(List.of("l1"));
+        for (String node : spec.layout().storageNodes()) {
+            String host = "10.10.11." + (50 + members.size());
+            Await.result(
+                    START,
+                    () -> {
+                        Await.require(
+                                cli.status().replication().equals("SYNC"),
+                                "replication is not in SYNC");
+                        return true;
+                    });
+            cli.addStorageNode(node, host, passphrase);
+            machines.addServer(node, Site.LOCAL, List.of(host));
+            members.add(node);
+        }
+        if (members.size() > 1) {
+            cli.setStorages(members);
+            Await.result(
+                    START,
+                    () -> {
+                        Await.require(
+                                cli.pools().stream()
+                                        .anyMatch(pool -> pool.isSteadyWith(Set.copyOf(members))),
+                                "the pool is not steady");
+                        return true;
+                    });
+        }
+    }
+
+    public ClusterSpec spec() {
+        return spec;
+    }
+
+    public ClusterMachines machines() {
+        return machines;
+    }
+
+    /** The {@code holdfast} command. */
+    public CliDriver cli() {
+        return cli;
+    }
+
+    /** The operator's certificate and key. */
+    public TlsMaterial operator() {
+        return operator;
+    }
+
+    /** The nodes that an operator's context lists: neither the witness nor a mere storage node. */
+    public List<String> apiNodes() {
+        return Stream.concat(profile.local().stream(), profile.dr().stream()).toList();
+    }
+
+    /** One node's REST API. */
+    public NodeApi api(String node) {
+        return RestClient.of(http, new TlsIdentity(operator), endpoint(node, REST_PORT)).api();
+    }
+
+    public Endpoint endpoint(String node, int port) {
+        return Endpoint.of(machines.addresses(node).getFirst(), port);
+    }
+
+    /** Copies the logs of all processes so far. */
+    public void copyLogs(Path target) throws IOException, InterruptedException {
+        copyLogs(machines, target);
+    }
+
+    private static void copyLogs(ClusterMachines machines, Path target)
+            throws IOException, InterruptedException {
+        machines.all()
+                .forEach(machines.backend()::log); // a container's log is written only on request
+        ClusterMachines.run("cp", "-rT", machines.logs().toString(), target.toString());
+    }
+
+    @Override
+    public void close() throws IOException {
+        http.shutdownNow();
+        machines.close();
+    }
+}

@@ -1,0 +1,35 @@
+package io.holdfast.harness.cluster;
+
+import io.holdfast.harness.history.History;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** What the workloads and the nemesis of one run share. */
+public record RunContext(
+        ClusterUnderTest cluster,
+        History history,
+        NodeMonitor monitor,
+        SiteOperator operator,
+        ResourceClient resources,
+        BackupClient backups) {
+    public static RunContext of(ClusterUnderTest cluster, History history) throws IOException {
+        // Its name keeps this run's resources and files apart from those of earlier runs on the
+        // cluster.
+        Path files = Files.createTempDirectory(cluster.machines().clientFiles(), "run");
+        NodeMonitor monitor = new NodeMonitor(cluster, history);
+        ResourceClient resources =
+                new ResourceClient(cluster, history, monitor, files.getFileName() + "-");
+        return new RunContext(
+                cluster,
+                history,
+                monitor,
+                new SiteOperator(cluster, history, monitor, resources),
+                resources,
+                new BackupClient(cluster, history, monitor, files));
+    }
+
+    public ClusterMachines machines() {
+        return cluster.machines();
+    }
+}

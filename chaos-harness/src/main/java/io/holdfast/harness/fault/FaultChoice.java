@@ -1,0 +1,37 @@
+package io.holdfast.harness.fault;
+
+import io.holdfast.harness.history.Names;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A fault as the command line names it: {@code kill}, or {@code kill:leader}.
+ *
+ * @param target empty for all of the fault's targets in turn
+ */
+public record FaultChoice(Fault fault, Optional<String> target) {
+    /** @throws IllegalArgumentException with the names that exist */
+    public static FaultChoice parse(String text) {
+        String[] parts = text.split(":", 2);
+        Fault fault = Names.parse(Fault.class, parts[0]);
+        if (parts.length == 2 && !fault.targets().contains(parts[1])) {
+            throw new IllegalArgumentException(
+                    "'"
+                            + parts[1]
+                            + "' is no target of "
+                            + parts[0]
+                            + "; choose from "
+                            + String.join(", ", fault.targets()));
+        }
+        return new FaultChoice(fault, parts.length == 2 ? Optional.of(parts[1]) : Optional.empty());
+    }
+
+    List<String> targets() {
+        return target.map(List::of).orElseGet(fault::targets);
+    }
+
+    @Override
+    public String toString() {
+        return Names.of(fault) + target.map(name -> ":" + name).orElse("");
+    }
+}

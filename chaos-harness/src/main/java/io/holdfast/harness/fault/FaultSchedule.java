@@ -1,0 +1,91 @@
+package io.holdfast.harness.fault;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/** The rounds of faults of a run, which depend on its seed alone. Faults take turns, and so do each fault's targets. */
+final class FaultSchedule {
+    /**
+     * One injection.
+     *
+     * @param hold how long it lasts, before the round's next fault is added or all are healed
+     * @param seed of the fault's own choices
+     */
+    record Strike(Fault fault, String target, Duration hold, long seed) {}
+
+    /**
+     * Faults that are in effect together.
+     *
+     * @param inSync whether replication must have caught up first; otherwise they also hit a cluster that is catching up
+     */
+    record Round(boolean inSync, Duration quiet, List<Strike> strikes) {}
+
+    private final List<FaultChoice> choices;
+    private final SplittableRandom random;
+    private final int longestHoldSeconds;
+    private final Deque<FaultChoice> due = new ArrayDeque<>();
+    private final Map<FaultChoice, Deque<String>> dueTargets = new HashMap<>();
+    private boolean covered;
+
+    FaultSchedule(List<FaultChoice> choices, long seed, int longestHoldSeconds) {
+        this.choices = choices;
+        this.random = new SplittableRandom(seed);
+        this.longestHoldSeconds = longestHoldSeconds;
+    }
+
+    /** Whether each fault has had a round. */
+    boolean isCovered() {
+        return covered;
+    }
+
+    Round next() {
+        FaultChoice first = take(due, choices);
+        List<Strike> strikes = new ArrayList<>(List.of(strike(first)));
+        List<FaultChoice> onProcesses =
+                choices.stream()
+                        .filter(choice -> choice.fault().scope() == Fault.Scope.PROCESS)
+                        .toList();
+        if (first.fault().scope() == Fault.Scope.NETWORK
+                && !onProcesses.isEmpty()
+                && random.nextBoolean()) {
+            FaultChoice second = onProcesses.get(random.nextInt(onProcesses.size()));
+            due.remove(second);
+            strikes.add(strike(second));
+        }
+        covered |= due.isEmpty();
+        return new Round(
+                first.fault().scope() == Fault.Scope.ALONE || random.nextBoolean(),
+                Duration.ofMillis(random.nextInt(1000, 3000)),
+                strikes);
+    }
+
+    private Strike strike(FaultChoice choice) {
+        String target =
+                take(dueTargets.computeIfAbsent(choice, _ -> new ArrayDeque<>()), choice.targets());
+        Duration hold =
+                switch (choice.fault()) {
+                    case LONG_PAUSE -> Duration.ofSeconds(70);
+                    case BIT_ROT, WIPE -> Duration.ofSeconds(1);
+                    // The operator acts at once.
+                    case SITE_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
+                    default -> Duration.ofMillis(random.nextInt(3000, longestHoldSeconds * 1000));
+                };
+        return new Strike(choice.fault(), target, hold, random.nextLong());
+    }
+
+    private <T> T take(Deque<T> queue, List<T> all) {
+        if (queue.isEmpty()) {
+            List<T> shuffled = new ArrayList<>(all);
+            Collections.shuffle(shuffled, random);
+            queue.addAll(shuffled);
+        }
+        return queue.removeFirst();
+    }
+}

@@ -1,0 +1,136 @@
+package io.holdfast.harness.fault;
+
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.harness.cluster.Layout;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.fault.FaultSchedule.Round;
+import io.holdfast.harness.fault.FaultSchedule.Strike;
+import io.holdfast.harness.history.History;
+import io.holdfast.harness.history.Names;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.Outcome;
+import io.holdfast.node.api.StatusView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/** Injects and heals the faults of a schedule, and records each with the evidence of its effect. */
+public final class Nemesis {
+    private final RunContext run;
+    private final Consumer<String> progress;
+
+    public Nemesis(RunContext run, Consumer<String> progress) {
+        this.run = run;
+        this.progress = progress;
+    }
+
+    /**
+     * Plays rounds until the time is over and each fault has had one. All are healed when it returns.
+     *
+     * @throws OperationFailed if the cluster does not recover, which leaves it unfit for further rounds
+     */
+    public void play(List<FaultChoice> faults, long seed, Duration duration)
+            throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
+        if (faults.isEmpty()) {
+            Thread.sleep(duration);
+            return;
+        }
+        // Some faults outlast the wait for the other site, and with a witness the wait for a
+        // takeover.
+        FaultSchedule schedule =
+                new FaultSchedule(
+                        faults, seed, run.cluster().spec().layout() == Layout.WITNESS ? 22 : 14);
+        long end = System.nanoTime() + duration.toNanos();
+        while (System.nanoTime() < end || !schedule.isCovered()) {
+            Round round = schedule.next();
+            run.operator().awaitRecovery(round.inSync());
+            Thread.sleep(round.quiet());
+            strike(round.strikes(), run.operator().status());
+        }
+    }
+
+    /** Injects the first fault, plays the others while it lasts, and heals it. */
+    private void strike(List<Strike> strikes, StatusView status)
+            throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
+        if (strikes.isEmpty()) {
+            return;
+        }
+        Strike strike = strikes.getFirst();
+        String name = Names.of(strike.fault());
+        History.Pending pending =
+                run.history()
+                        .invoke(
+                                "nemesis",
+                                OperationType.FAULT,
+                                "",
+                                Map.of(
+                                        "fault",
+                                        name,
+                                        "target",
+                                        strike.target(),
+                                        "mayExit",
+                                        strike.fault().mayCauseExit()));
+        Map<String, Object> result = new HashMap<>(Map.of("error", "it had no visible effect"));
+        try {
+            Injection injection =
+                    inject(
+                            strike,
+                            new Targets(
+                                    run.machines(), status, new SplittableRandom(strike.seed())));
+            result.put("machines", injection.machines());
+            result.put("injected", run.history().now());
+            progress.accept(
+                    name
+                            + ":"
+                            + strike.target()
+                            + " on "
+                            + String.join(", ", injection.machines()));
+            Thread.sleep(strike.hold());
+            strike(strikes.subList(1, strikes.size()), status);
+            String evidence = injection.healing().heal();
+            progress.accept(
+                    name + " healed; " + (evidence.isEmpty() ? "no effect was seen" : evidence));
+            if (!evidence.isEmpty()) {
+                result.remove("error");
+                result.put("evidence", evidence);
+            }
+        } catch (OperationFailed e) {
+            result.put("error", String.valueOf(e.getMessage()));
+            throw e;
+        } finally {
+            pending.complete(result.containsKey("error") ? Outcome.UNKNOWN : Outcome.OK, result);
+        }
+    }
+
+    private Injection inject(Strike strike, Targets targets)
+            throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
+        String target = strike.target();
+        ProcessFaults process = new ProcessFaults(run, targets);
+        NetworkFaults network = new NetworkFaults(run.machines(), targets);
+        DiskFaults disk = new DiskFaults(run, targets);
+        SiteFaults site = new SiteFaults(run, targets);
+        return switch (strike.fault()) {
+            case KILL -> process.kill(target);
+            case PAUSE, LONG_PAUSE -> process.pause(target);
+            case CLOCK -> process.clock(target);
+            case PARTITION -> network.partition(target);
+            case ONE_WAY -> network.oneWay(target);
+            case BRIDGE -> network.bridge();
+            case DELAY -> network.delay();
+            case LOSS -> network.loss();
+            case FULL_DISK -> disk.fullDisk(target);
+            case POWER_LOSS -> disk.powerLoss(target);
+            case BIT_ROT -> disk.bitRot(target);
+            case WIPE -> disk.wipe(target);
+            case SITE_LOSS -> site.siteLoss();
+            case FORCED_FAILOVER -> site.forcedFailover(target);
+            case SWITCHOVER -> site.switchover();
+            case REHEARSAL -> site.rehearsal();
+        };
+    }
+}

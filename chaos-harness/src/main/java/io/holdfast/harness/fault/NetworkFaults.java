@@ -1,0 +1,109 @@
+package io.holdfast.harness.fault;
+
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.harness.cluster.ClusterMachines;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Faults of the links between machines. The harness's own clients reach every node throughout. */
+record NetworkFaults(ClusterMachines machines, Targets targets) {
+    private static final Pattern COUNTER = Pattern.compile("counter packets ([0-9]+)");
+
+    /** Prints the microseconds that a TCP handshake with a node's REST port takes. */
+    private static final String TIME_CONNECT =
+            "before=${EPOCHREALTIME/[.,]/}; exec 3<>/dev/tcp/$0/8443; echo $((${EPOCHREALTIME/[.,]/} - before))";
+
+    Injection partition(String target) throws IOException {
+        List<String> alone =
+                target.equals("sites") ? machines.all(targets.active()) : targets.resolve(target);
+        return cut(alone, targets.rest(alone));
+    }
+
+    /** With two servers, the agents are the bridge. */
+    Injection bridge() throws IOException {
+        List<String> servers = new ArrayList<>(machines.servers());
+        Collections.shuffle(servers, targets.random());
+        int half = servers.size() / 2;
+        return cut(
+                servers.subList(0, half),
+                servers.subList(servers.size() > 2 ? half + 1 : half, servers.size()));
+    }
+
+    private Injection cut(List<String> some, List<String> others) throws IOException {
+        machines.backend().partition(some, others);
+        return new Injection(List.copyOf(some), () -> dropped(machines.backend().heal()));
+    }
+
+    /** Dropping one direction's packets would break TCP both ways, so this drops those to a listening port. */
+    Injection oneWay(String target) throws IOException, InterruptedException {
+        List<String> active = machines.all(targets.active());
+        List<String> callers = target.equals("from-active") ? active : targets.rest(active);
+        List<String> called = targets.rest(callers);
+        filter(called, callers, "tcp dport < 32768");
+        return new Injection(callers, () -> dropped(unfilter(called)));
+    }
+
+    Injection loss() throws IOException, InterruptedException {
+        List<String> active = machines.all(targets.active());
+        String share = "numgen random mod 100 < " + targets.random().nextInt(5, 26);
+        filter(active, targets.rest(active), share);
+        filter(targets.rest(active), active, share);
+        return new Injection(active, () -> dropped(unfilter(machines.all())));
+    }
+
+    Injection delay() throws IOException, FaultUnavailable, InterruptedException {
+        List<String> active = machines.all(targets.active());
+        Duration oneWay = Duration.ofMillis(targets.random().nextInt(50, 251));
+        machines.backend().delay(active, targets.rest(active), oneWay);
+        String far = machines.addresses(machines.servers(targets.passive()).getFirst()).getFirst();
+        long millis =
+                Long.parseLong(machines.runOn(active.getFirst(), "bash", "-c", TIME_CONNECT, far))
+                        / 1000;
+        return new Injection(
+                active,
+                () -> {
+                    var _ = machines.backend().heal();
+                    return millis >= 2 * oneWay.toMillis() - 1
+                            ? "a round trip took " + millis + " ms"
+                            : "";
+                });
+    }
+
+    private void filter(List<String> receivers, List<String> senders, String match)
+            throws IOException, InterruptedException {
+        String sources =
+                senders.stream()
+                        .map(machines::addresses)
+                        .flatMap(List::stream)
+                        .collect(Collectors.joining(", "));
+        for (String receiver : receivers) {
+            machines.runOn(
+                    receiver,
+                    "nft",
+                    "table ip fault { chain input { type filter hook input priority 0; ip saddr { %s } %s counter drop; }; }"
+                            .formatted(sources, match));
+        }
+    }
+
+    /** Returns how many packets were dropped. */
+    private long unfilter(List<String> receivers) throws IOException, InterruptedException {
+        long packets = 0;
+        for (String receiver : receivers) {
+            Matcher counter =
+                    COUNTER.matcher(machines.runOn(receiver, "nft", "list table ip fault"));
+            packets += counter.find() ? Long.parseLong(counter.group(1)) : 0;
+            machines.runOn(receiver, "nft", "delete table ip fault");
+        }
+        return packets;
+    }
+
+    private static String dropped(long packets) {
+        return packets > 0 ? packets + " packets were dropped" : "";
+    }
+}

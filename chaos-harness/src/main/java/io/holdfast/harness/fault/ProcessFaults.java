@@ -1,0 +1,104 @@
+package io.holdfast.harness.fault;
+
+import io.holdfast.chaos.cluster.ClusterBackend;
+import io.holdfast.harness.cluster.Await;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.node.api.ApiException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/** Faults of a process and its clock. */
+record ProcessFaults(RunContext run, Targets targets) {
+    /** Within and beyond the five minutes by which clocks may differ. */
+    private static final List<Duration> JUMPS =
+            List.of(
+                    Duration.ofMinutes(3),
+                    Duration.ofMinutes(-3),
+                    Duration.ofHours(2),
+                    Duration.ofHours(-2));
+
+    private ClusterBackend backend() {
+        return run.machines().backend();
+    }
+
+    Injection kill(String target) throws IOException, InterruptedException {
+        List<String> victims = targets.resolve(target);
+        boolean ran = victims.stream().allMatch(backend()::isAlive);
+        backend().kill(victims);
+        boolean died = ran && victims.stream().noneMatch(backend()::isAlive);
+        return new Injection(
+                victims,
+                () -> {
+                    backend().start(victims);
+                    return died ? "the processes ran, and were gone afterwards" : "";
+                });
+    }
+
+    Injection pause(String target) throws IOException {
+        List<String> victims = targets.resolve(target);
+        backend().pause(victims);
+        return new Injection(
+                victims,
+                () -> {
+                    boolean silent =
+                            victims.stream().allMatch(node -> run.monitor().health(node).isEmpty());
+                    // The monitor's call may not have timed out yet.
+                    silent = silent || !answers(victims.getFirst());
+                    backend().resume(victims);
+                    return silent ? "the nodes did not answer" : "";
+                });
+    }
+
+    private boolean answers(String node) {
+        try {
+            var _ = run.cluster().api(node).health();
+            return true;
+        } catch (ApiException e) {
+            return false;
+        }
+    }
+
+    Injection clock(String target) throws IOException, InterruptedException {
+        List<String> victims =
+                target.equals("other")
+                        ? targets.anyOf(
+                                Targets.except(run.cluster().apiNodes(), targets.resolve("leader")))
+                        : targets.resolve(target);
+        String node = victims.getFirst();
+        Duration jump = JUMPS.get(targets.random().nextInt(JUMPS.size()));
+        backend().clock(node, jump);
+        String evidence = skew(node, jump);
+        return new Injection(
+                victims,
+                () -> {
+                    backend().clock(node, Duration.ZERO);
+                    return evidence;
+                });
+    }
+
+    private String skew(String node, Duration jump) throws IOException, InterruptedException {
+        try {
+            return Await.result(
+                    Duration.ofSeconds(5),
+                    () -> {
+                        long seconds =
+                                (run.cluster().api(node).standing().now().micros() / 1000
+                                                - System.currentTimeMillis())
+                                        / 1000;
+                        Await.require(
+                                Math.abs(seconds - jump.toSeconds()) < 30,
+                                "the clock has not moved");
+                        return "the node's time was off by " + seconds + " s";
+                    });
+        } catch (OperationFailed e) {
+            // Before the start of its certificates' validity, a node completes no handshake.
+            return jump.isNegative() && !answers(node) && backend().isAlive(node)
+                    ? "the node, set back by "
+                            + jump.negated().toMinutes()
+                            + " min, accepted no connection"
+                    : "";
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.holdfast.harness.workload;
+
+import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.harness.cluster.BackupClient;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.cluster.SiteOperator;
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+
+/**
+ * Two clients back up changing folders, and restore and expire their older backups. Most files come from a small set, so chunks
+ * are shared, become garbage, and are needed again while they are being collected.
+ */
+final class BackupGenerator implements Generator {
+    private static final int SHARED_CONTENTS = 8;
+    private static final int KEPT_PER_CLIENT = 2;
+
+    private final RunContext run;
+    private final BackupClient backups;
+
+    BackupGenerator(RunContext run) {
+        this.run = run;
+        this.backups = run.backups();
+    }
+
+    @Override
+    public List<Client> start() throws IOException {
+        return List.of(
+                new Source("backups-0").client(),
+                new Source("backups-1").client(),
+                new Client(
+                        "backups-list",
+                        Duration.ofMillis(1500),
+                        _ -> backups.listProtected("backups-list")));
+    }
+
+    private final class Source {
+        private final String name;
+        private final Deque<String> pieces = new ArrayDeque<>();
+        private Path folder;
+
+        Source(String name) throws IOException {
+            this.name = name;
+            this.folder = backups.newFolder();
+        }
+
+        Client client() {
+            return new Client(
+                    name,
+                    Duration.ofSeconds(3),
+                    random -> {
+                        backUp(random);
+                        // Two, so that a backlog from a fault shrinks.
+                        for (int i = 0; i < 2 && pieces.size() > KEPT_PER_CLIENT; i++) {
+                            retireOldest();
+                        }
+                    });
+        }
+
+        private void backUp(RandomGenerator random)
+                throws OperationFailed, IOException, InterruptedException {
+            int content = random.nextInt(SHARED_CONTENTS);
+            replace("shared-" + random.nextInt(3), 40_000L * (content + 1), content);
+            replace("unique", random.nextLong(1, 50_000), random.nextLong());
+            Operation backup = backups.backUp(name, folder);
+            if (backup.isOk()) {
+                pieces.add(backup.text("piece"));
+            } else if (backup.outcome() == Outcome.UNKNOWN) {
+                folder = backups.newFolder();
+            }
+        }
+
+        private void replace(String file, long bytes, long seed) throws IOException {
+            Files.deleteIfExists(folder.resolve(file));
+            TreeMutator.writeRandom(folder.resolve(file), bytes, seed);
+        }
+
+        /** No backup is given up before it was protected and has been restored. */
+        private void retireOldest() throws OperationFailed, InterruptedException {
+            String oldest = pieces.getFirst();
+            if (backups.isProtected(oldest)
+                    && backups.restore(name, oldest).isOk()
+                    && backups.expire(name, oldest).outcome() != Outcome.FAILED) {
+                pieces.removeFirst();
+            }
+        }
+    }
+
+    @Override
+    public void finalReads() throws OperationFailed, IOException, InterruptedException {
+        // First, because a restore would repair what it finds damaged.
+        run.history()
+                .invoke("final", OperationType.VERIFY, "", Map.of())
+                .perform(
+                        SiteOperator.TIMEOUT,
+                        () ->
+                                Map.of(
+                                        "problems",
+                                        backups.verify(false).stores().stream()
+                                                .filter(store -> !store.whole())
+                                                .map(store ->
+                                                        "store %s has %d damaged or missing chunks%s"
+                                                                .formatted(
+                                                                        store.endpoint(),
+                                                                        store.left(),
+                                                                        store.problem() == null
+                                                                                ? ""
+                                                                                : "; "
+                                                                                        + store
+                                                                                                .problem()))
+                                                .toList()));
+        if (backups.requireRestores("final", List.copyOf(backups.live()))) {
+            backups.awaitProtected("final", backups.live());
+        }
+    }
+}

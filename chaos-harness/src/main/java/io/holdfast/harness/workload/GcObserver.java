@@ -1,0 +1,88 @@
+package io.holdfast.harness.workload;
+
+import io.holdfast.harness.cluster.Await;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.cluster.SiteOperator;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.Outcome;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.GcView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/** Records the marks and sweeps that the leader orders by itself, as the backups workload makes garbage. */
+final class GcObserver implements Generator {
+    private final RunContext run;
+    private final Set<UUID> recorded = new HashSet<>();
+    private boolean swept;
+
+    GcObserver(RunContext run) {
+        this.run = run;
+    }
+
+    @Override
+    public List<Client> start() throws OperationFailed, IOException, InterruptedException {
+        // Earlier marks count, since their fossils may be swept in this run. Earlier sweeps may be
+        // of marks no longer listed.
+        for (GcView.Run earlier : Await.result(SiteOperator.PATIENCE, this::runs)) {
+            if (earlier.work().equals("SWEEP")) {
+                recorded.add(earlier.id());
+            }
+        }
+        return List.of(new Client("gc", Duration.ofSeconds(2), _ -> poll()));
+    }
+
+    /** Waits for a first sweep, without which the run says nothing about collection. */
+    @Override
+    public void finalReads() throws OperationFailed, IOException, InterruptedException {
+        for (String piece : run.backups().live()) {
+            if (!swept) {
+                var _ = run.backups().expire("gc", piece);
+            }
+        }
+        Await.result(
+                SiteOperator.PATIENCE,
+                () -> {
+                    poll();
+                    Await.require(swept, "no sweep has deleted anything");
+                    return true;
+                });
+    }
+
+    private List<GcView.Run> runs() throws OperationFailed {
+        try {
+            return run.cluster().api(run.monitor().activeNode()).gc().runs();
+        } catch (ApiException e) {
+            throw OperationFailed.certainly(e.getMessage());
+        }
+    }
+
+    private void poll() throws OperationFailed {
+        for (GcView.Run one : runs()) {
+            if (one.ended() != null && recorded.add(one.id())) {
+                swept |= one.work().equals("SWEEP") && one.frames() > 0;
+                run.history()
+                        .invoke("gc", OperationType.GC_RUN, "", Map.of())
+                        .complete(
+                                Outcome.OK,
+                                Map.of(
+                                        "store",
+                                        one.site() + "/" + one.storage(),
+                                        "epoch",
+                                        one.epoch(),
+                                        "work",
+                                        one.work(),
+                                        "result",
+                                        one.outcome(),
+                                        "frames",
+                                        one.frames()));
+            }
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package io.holdfast.harness.workload;
+
+import io.holdfast.harness.cluster.ResourceClient;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.history.Operation;
+import io.holdfast.harness.history.Outcome;
+import io.holdfast.harness.workload.Generator.Client;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/**
+ * The clients of one workload on the resource DB. Each stays with one node, so that both sides of a partition are written to. All
+ * of them contend for one key, and move on to the next before its history is too hard to check.
+ */
+final class ResourceGenerators {
+    private static final int WRITES_PER_KEY = 30;
+
+    /** Each write with an unknown outcome doubles the checker's search, so it counts as several. */
+    private static final int UNKNOWN_WEIGHT = 3;
+
+    private final RunContext run;
+    private final ResourceClient resources;
+    private final AtomicLong values = new AtomicLong();
+    private final AtomicLong writes = new AtomicLong();
+
+    ResourceGenerators(RunContext run) {
+        this.run = run;
+        this.resources = run.resources();
+    }
+
+    private interface NodeStep {
+        void run(String client, String node, RandomGenerator random) throws InterruptedException;
+    }
+
+    /** Writes, and compare-and-sets after a read. */
+    List<Client> registers() {
+        return clients(
+                "register",
+                4,
+                6,
+                (client, node, random) -> {
+                    String key = "register-" + writes.get() / WRITES_PER_KEY;
+                    if (random.nextBoolean()) {
+                        write(client, node, key, nextValue(), ResourceClient.ANY_VERSION);
+                        return;
+                    }
+                    Operation read = resources.read(client, node, key);
+                    if (read.isOk()) {
+                        write(client, node, key, nextValue(), read.number("version"));
+                    }
+                });
+    }
+
+    /** Appends, each a read and a compare-and-set. */
+    List<Client> lists() {
+        return clients(
+                "append",
+                2,
+                2,
+                (client, node, _) -> {
+                    String key = "list-" + writes.get() / WRITES_PER_KEY;
+                    Operation read = resources.read(client, node, key);
+                    if (read.isOk()) {
+                        write(
+                                client,
+                                node,
+                                key,
+                                (read.text("value") + " " + nextValue()).strip(),
+                                read.number("version"));
+                    }
+                });
+    }
+
+    /** Creates, changes and deletes keys, a few times each, so that most writes decide a final value. */
+    List<Client> edits() {
+        return clients(
+                "fork",
+                2,
+                2,
+                (client, node, random) -> {
+                    String key = "edit-" + (writes.get() / 3 + random.nextInt(4));
+                    write(
+                            client,
+                            node,
+                            key,
+                            random.nextInt(4) == 0 ? "" : nextValue(),
+                            ResourceClient.ANY_VERSION);
+                });
+    }
+
+    private List<Client> clients(String workload, int least, int stepsPerSecond, NodeStep step) {
+        List<String> nodes = run.cluster().apiNodes();
+        int count = Math.max(least, nodes.size());
+        Duration pause = Duration.ofSeconds(count).dividedBy(stepsPerSecond);
+        return IntStream.range(0, count)
+                .mapToObj(i -> {
+                    String name = workload + "-" + i;
+                    return new Client(
+                            name,
+                            pause,
+                            random -> step.run(name, nodes.get(i % nodes.size()), random));
+                })
+                .toList();
+    }
+
+    private String nextValue() {
+        return Long.toString(values.incrementAndGet());
+    }
+
+    private void write(String client, String node, String key, String value, long expected)
+            throws InterruptedException {
+        Outcome outcome = resources.write(client, node, key, value, expected).outcome();
+        writes.addAndGet(
+                switch (outcome) {
+                    case OK -> 1;
+                    case UNKNOWN -> UNKNOWN_WEIGHT;
+                    case FAILED -> 0;
+                });
+    }
+}

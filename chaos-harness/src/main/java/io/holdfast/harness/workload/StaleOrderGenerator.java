@@ -1,0 +1,146 @@
+package io.holdfast.harness.workload;
+
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.catalog.CatalogClient;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.service.GcClient;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Acts as a deposed leader: with a node's certificate, it sends each site orders of an epoch that the site has left behind. The
+ * orders change nothing if they pass.
+ */
+final class StaleOrderGenerator implements Generator {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Map<Site, Integer> STORAGE_PORTS = Map.of(Site.LOCAL, 6543, Site.DR, 3456);
+
+    private final RunContext run;
+    private final TlsMaterial identity;
+    private final ChannelCache channels;
+
+    private enum Order {
+        OPEN_SESSION,
+        END_JOBS,
+        SWEEP_CATALOG
+    }
+
+    StaleOrderGenerator(RunContext run) throws IOException {
+        this.run = run;
+        this.identity =
+                TlsMaterial.load(
+                        run.machines().programs().serverConfig("l1").resolveSibling("identity"));
+        this.channels = new ChannelCache(identity);
+    }
+
+    @Override
+    public List<Client> start() {
+        return Stream.of(Site.LOCAL, Site.DR)
+                .map(site ->
+                        new Client(
+                                "fencing-" + site.word(),
+                                Duration.ofSeconds(2),
+                                _ -> sendAll(site)))
+                .toList();
+    }
+
+    private void sendAll(Site site) throws OperationFailed, InterruptedException {
+        String node = run.machines().servers(site).getFirst();
+        Epoch obeyed =
+                Epoch.parse(
+                        run.monitor()
+                                .health(node)
+                                .orElseThrow(
+                                        () -> OperationFailed.certainly(node + " does not answer"))
+                                .text("epoch"));
+        if (obeyed.n() == 0) {
+            return;
+        }
+        Epoch stale = new Epoch(obeyed.n() - 1, obeyed.site() == Site.LOCAL ? Site.DR : Site.LOCAL);
+        for (Order order : Order.values()) {
+            run.history()
+                    .invoke(
+                            "fencing-" + site.word(),
+                            OperationType.STALE_ORDER,
+                            node,
+                            Map.of(
+                                    "call",
+                                    order.name(),
+                                    "epoch",
+                                    stale.toString(),
+                                    "obeyed",
+                                    obeyed.toString()))
+                    .perform(
+                            TIMEOUT,
+                            () -> {
+                                try {
+                                    send(
+                                            order,
+                                            node,
+                                            WireCodec.contexts(
+                                                    identity.identity().cluster(), () -> stale));
+                                    return Map.of("accepted", true);
+                                } catch (RemoteException.Refused e) {
+                                    if (!e.stale()) {
+                                        throw e;
+                                    }
+                                    return Map.of("accepted", false);
+                                }
+                            });
+        }
+    }
+
+    private void send(Order order, String node, Supplier<RequestContext> contexts)
+            throws RemoteException {
+        int storagePort = STORAGE_PORTS.getOrDefault(run.machines().site(node), 0);
+        switch (order) {
+            case OPEN_SESSION -> {
+                StorageClient storage =
+                        new StorageClient(
+                                channel(node, storagePort, PeerIdentity.STORAGE),
+                                contexts,
+                                StorageClient.Options.DEFAULT);
+                storage.closeSession(storage.replicate(UUID.randomUUID()));
+            }
+            case END_JOBS ->
+                    new GcClient(channel(node, storagePort, PeerIdentity.STORAGE), contexts)
+                            .endJobs(List.of(UUID.randomUUID()));
+            case SWEEP_CATALOG -> {
+                var _ =
+                        new CatalogClient(
+                                        channel(node, CatalogReader.PORT, PeerIdentity.NODE),
+                                        contexts)
+                                .sweep(List.of(), 0, Optional.empty());
+            }
+        }
+    }
+
+    private Channel channel(String node, int port, String role) {
+        ManagedChannel channel = channels.channel(run.cluster().endpoint(node, port), role, node);
+        channel.resetConnectBackoff();
+        return channel;
+    }
+
+    @Override
+    public void close() {
+        channels.close();
+    }
+}

@@ -1,0 +1,51 @@
+package io.holdfast.harness.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.harness.fault.FaultSchedule.Round;
+import io.holdfast.harness.fault.FaultSchedule.Strike;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class FaultScheduleTest {
+    private static List<Round> untilCovered(long seed) {
+        FaultSchedule schedule =
+                new FaultSchedule(
+                        Arrays.stream(Fault.values())
+                                .map(fault -> new FaultChoice(fault, Optional.empty()))
+                                .toList(),
+                        seed,
+                        8);
+        List<Round> rounds = new ArrayList<>();
+        while (!schedule.isCovered()) {
+            rounds.add(schedule.next());
+        }
+        return rounds;
+    }
+
+    @Test
+    void aSeedDecidesTheRounds() {
+        assertThat(untilCovered(7)).isEqualTo(untilCovered(7)).isNotEqualTo(untilCovered(8));
+    }
+
+    @Test
+    void everyFaultHasItsTurnAndOnlyNetworkAndProcessFaultsOverlap() {
+        for (long seed = 0; seed < 200; seed++) {
+            List<Round> rounds = untilCovered(seed);
+            assertThat(rounds)
+                    .flatMap(Round::strikes)
+                    .map(Strike::fault)
+                    .as("seed %d", seed)
+                    .contains(Fault.values());
+            assertThat(rounds)
+                    .filteredOn(round -> round.strikes().size() > 1)
+                    .allSatisfy(round ->
+                            assertThat(round.strikes())
+                                    .map(strike -> strike.fault().scope())
+                                    .containsExactly(Fault.Scope.NETWORK, Fault.Scope.PROCESS));
+        }
+    }
+}
