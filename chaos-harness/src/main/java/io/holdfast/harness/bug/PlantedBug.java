@@ -44,8 +44,8 @@ public enum PlantedBug {
                                     "storage/service/StorageService.java",
                                     "check.accept(",
                                     "check.acceptStale("));
-            // The promise is saved late, so nothing fences the old site meanwhile. A promotion also
-            // closes the old log, which alone would end the acknowledgements.
+            // The promise is saved late, so DR reads its log first. The pause after that stands
+            // for a large log.
             case ACK_WITHOUT_PROMISE ->
                     List.of(
                             new SourcePatch(
@@ -56,8 +56,8 @@ public enum PlantedBug {
                             new SourcePatch(
                                     "server/coordinator",
                                     "node/site/SiteStateMachineDriver.java",
-                                    "-> actions.closeLineages(lineageOf(but));",
-                                    "-> { if (state.role() != SiteRole.PROMOTING) actions.closeLineages(lineageOf(but)); }"),
+                                    "actions.readTails(epoch, members);",
+                                    "actions.readTails(epoch, members); Thread.sleep(1500);"),
                             new SourcePatch(
                                     "server/coordinator",
                                     "node/site/SiteStateMachineDriver.java",
