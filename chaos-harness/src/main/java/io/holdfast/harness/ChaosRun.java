@@ -89,17 +89,22 @@ final class ChaosRun {
 
     /** They are made also on a cluster that has not recovered, since they may show why. */
     private void finalReads() throws InterruptedException {
+        // Before the wait for replication, which is no part of an outage.
+        finalReads(Workload.RECOVERY);
         if (interruptions.isEmpty()) {
             attempt(() -> run.operator().awaitRecovery(true));
         }
-        for (Workload workload :
-                List.of(Workload.RECOVERY, Workload.BACKUPS, Workload.CATALOG, Workload.GC)) {
-            Generator generator = generators.get(workload);
-            if (generator != null) {
-                attempt(generator::finalReads);
-            }
+        for (Workload workload : List.of(Workload.BACKUPS, Workload.CATALOG, Workload.GC)) {
+            finalReads(workload);
         }
         attempt(run.resources()::finalRead);
+    }
+
+    private void finalReads(Workload workload) throws InterruptedException {
+        Generator generator = generators.get(workload);
+        if (generator != null) {
+            attempt(generator::finalReads);
+        }
     }
 
     private void attempt(Phase phase) throws InterruptedException {

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.OptionalDouble;
 import java.util.function.Function;
 
-/** Within a minute of each healing, the cluster acknowledges a write and completes a restore. */
+/** After a fault, within a minute without further ones, the cluster acknowledges a write and completes a restore. */
 public final class RecoveryChecker {
-    private static final double LIMIT_SECONDS = 60;
+    private static final long LIMIT_MICROS = 60_000_000;
 
     private RecoveryChecker() {}
 
@@ -16,8 +16,7 @@ public final class RecoveryChecker {
         CheckResult.Findings findings = new CheckResult.Findings();
         List<RecoveryTimes> times = RecoveryTimes.of(history);
         for (RecoveryTimes one : times) {
-            double limit =
-                    (one.fault().end() - one.fault().number("injected")) / 1e6 + LIMIT_SECONDS;
+            double limit = (deadline(one.fault(), history) - one.fault().number("injected")) / 1e6;
             if (one.write().orElse(Double.MAX_VALUE) > limit
                     || one.restore().orElse(Double.MAX_VALUE) > limit) {
                 findings.violation(
@@ -34,6 +33,17 @@ public final class RecoveryChecker {
                                 longest(times, RecoveryTimes::write),
                                 longest(times, RecoveryTimes::restore),
                                 longest(times, one -> OptionalDouble.of(one.rpo()))));
+    }
+
+    /** The end of the first minute without a fault after this one. */
+    private static long deadline(Operation fault, List<Operation> history) {
+        long deadline = fault.end() + LIMIT_MICROS;
+        for (Operation other : Operation.all(history, OperationType.FAULT)) {
+            if (other.start() < deadline) {
+                deadline = Math.max(deadline, other.end() + LIMIT_MICROS);
+            }
+        }
+        return deadline;
     }
 
     private static double longest(

@@ -235,6 +235,26 @@ class CheckersTest {
         assertThat(times.rpo()).isEqualTo(15e-6);
     }
 
+    private static Operation at(long second, OperationType type) {
+        long micros = second * 1_000_000;
+        return new Operation(
+                second, "", type, "", micros, micros, Outcome.OK, Map.of("injected", micros));
+    }
+
+    @Test
+    void aFurtherFaultRestartsTheMinuteOnlyIfItComesWithinIt() {
+        for (int second : List.of(50, 70)) {
+            expect(
+                    second < 60 ? VALID : INVALID,
+                    RecoveryChecker.check(
+                            List.of(
+                                    at(0, OperationType.FAULT),
+                                    at(second, OperationType.FAULT),
+                                    at(80, OperationType.WRITE),
+                                    at(80, OperationType.RESTORE))));
+        }
+    }
+
     @Test
     void aFaultWithoutEffectAndAnUnexplainedExitAreNoPass() {
         expect(
