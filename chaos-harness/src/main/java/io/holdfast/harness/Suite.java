@@ -75,7 +75,7 @@ enum Suite {
                             .toList();
             case BUGS ->
                     Arrays.stream(PlantedBug.values())
-                            .map(bug -> hunt(bug, backend, seed))
+                            .map(bug -> bugRun(bug, backend, seed))
                             .toList();
         };
     }
@@ -103,7 +103,7 @@ enum Suite {
         };
     }
 
-    private static RunSpec hunt(PlantedBug bug, Backend backend, long seed) {
+    private static RunSpec bugRun(PlantedBug bug, Backend backend, long seed) {
         String fault =
                 switch (bug) {
                     case NO_FSYNC -> "power-loss:all";

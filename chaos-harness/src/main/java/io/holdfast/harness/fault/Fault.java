@@ -2,7 +2,7 @@ package io.holdfast.harness.fault;
 
 import java.util.List;
 
-/** The kinds of fault. Each has targets, which say where it strikes or how. */
+/** The kinds of fault. Each has targets, which say where it is injected or how. */
 public enum Fault {
     KILL(
             Scope.PROCESS,

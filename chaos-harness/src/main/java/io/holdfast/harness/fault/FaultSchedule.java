@@ -18,14 +18,14 @@ final class FaultSchedule {
      * @param hold how long it lasts, before the round's next fault is added or all are healed
      * @param seed of the fault's own choices
      */
-    record Strike(Fault fault, String target, Duration hold, long seed) {}
+    record PlannedFault(Fault fault, String target, Duration hold, long seed) {}
 
     /**
      * Faults that are in effect together.
      *
      * @param inSync whether replication must have caught up first; otherwise they also hit a cluster that is catching up
      */
-    record Round(boolean inSync, Duration quiet, List<Strike> strikes) {}
+    record Round(boolean inSync, Duration quiet, List<PlannedFault> faults) {}
 
     private final List<FaultChoice> choices;
     private final SplittableRandom random;
@@ -47,7 +47,7 @@ final class FaultSchedule {
 
     Round next() {
         FaultChoice first = take(due, choices);
-        List<Strike> strikes = new ArrayList<>(List.of(strike(first)));
+        List<PlannedFault> faults = new ArrayList<>(List.of(plan(first)));
         List<FaultChoice> onProcesses =
                 choices.stream()
                         .filter(choice -> choice.fault().scope() == Fault.Scope.PROCESS)
@@ -57,16 +57,16 @@ final class FaultSchedule {
                 && random.nextBoolean()) {
             FaultChoice second = onProcesses.get(random.nextInt(onProcesses.size()));
             due.remove(second);
-            strikes.add(strike(second));
+            faults.add(plan(second));
         }
         covered |= due.isEmpty();
         return new Round(
                 first.fault().scope() == Fault.Scope.ALONE || random.nextBoolean(),
                 Duration.ofMillis(random.nextInt(1000, 3000)),
-                strikes);
+                faults);
     }
 
-    private Strike strike(FaultChoice choice) {
+    private PlannedFault plan(FaultChoice choice) {
         String target =
                 take(dueTargets.computeIfAbsent(choice, _ -> new ArrayDeque<>()), choice.targets());
         Duration hold =
@@ -77,7 +77,7 @@ final class FaultSchedule {
                     case SITE_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
                     default -> Duration.ofMillis(random.nextInt(3000, longestHoldSeconds * 1000));
                 };
-        return new Strike(choice.fault(), target, hold, random.nextLong());
+        return new PlannedFault(choice.fault(), target, hold, random.nextLong());
     }
 
     private <T> T take(Deque<T> queue, List<T> all) {

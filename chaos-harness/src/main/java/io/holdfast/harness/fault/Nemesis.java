@@ -3,8 +3,8 @@ package io.holdfast.harness.fault;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.fault.FaultSchedule.PlannedFault;
 import io.holdfast.harness.fault.FaultSchedule.Round;
-import io.holdfast.harness.fault.FaultSchedule.Strike;
 import io.holdfast.harness.history.History;
 import io.holdfast.harness.history.Names;
 import io.holdfast.harness.history.OperationFailed;
@@ -50,18 +50,18 @@ public final class Nemesis {
             Round round = schedule.next();
             run.operator().awaitRecovery(round.inSync());
             Thread.sleep(round.quiet());
-            strike(round.strikes(), run.operator().status());
+            playRound(round.faults(), run.operator().status());
         }
     }
 
     /** Injects the first fault, plays the others while it lasts, and heals it. */
-    private void strike(List<Strike> strikes, StatusView status)
+    private void playRound(List<PlannedFault> faults, StatusView status)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
-        if (strikes.isEmpty()) {
+        if (faults.isEmpty()) {
             return;
         }
-        Strike strike = strikes.getFirst();
-        String name = Names.of(strike.fault());
+        PlannedFault planned = faults.getFirst();
+        String name = Names.of(planned.fault());
         History.Pending pending =
                 run.history()
                         .invoke(
@@ -72,26 +72,26 @@ public final class Nemesis {
                                         "fault",
                                         name,
                                         "target",
-                                        strike.target(),
+                                        planned.target(),
                                         "mayExit",
-                                        strike.fault().mayCauseExit()));
+                                        planned.fault().mayCauseExit()));
         Map<String, Object> result = new HashMap<>(Map.of("error", "it had no visible effect"));
         try {
             Injection injection =
                     inject(
-                            strike,
+                            planned,
                             new Targets(
-                                    run.machines(), status, new SplittableRandom(strike.seed())));
+                                    run.machines(), status, new SplittableRandom(planned.seed())));
             result.put("machines", injection.machines());
             result.put("injected", run.history().now());
             progress.accept(
                     name
                             + ":"
-                            + strike.target()
+                            + planned.target()
                             + " on "
                             + String.join(", ", injection.machines()));
-            Thread.sleep(strike.hold());
-            strike(strikes.subList(1, strikes.size()), status);
+            Thread.sleep(planned.hold());
+            playRound(faults.subList(1, faults.size()), status);
             String evidence = injection.healing().heal();
             progress.accept(
                     name + " healed; " + (evidence.isEmpty() ? "no effect was seen" : evidence));
@@ -107,14 +107,14 @@ public final class Nemesis {
         }
     }
 
-    private Injection inject(Strike strike, Targets targets)
+    private Injection inject(PlannedFault planned, Targets targets)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
-        String target = strike.target();
+        String target = planned.target();
         ProcessFaults process = new ProcessFaults(run, targets);
         NetworkFaults network = new NetworkFaults(run.machines(), targets);
         DiskFaults disk = new DiskFaults(run, targets);
         SiteFaults site = new SiteFaults(run, targets);
-        return switch (strike.fault()) {
+        return switch (planned.fault()) {
             case KILL -> process.kill(target);
             case PAUSE, LONG_PAUSE -> process.pause(target);
             case CLOCK -> process.clock(target);

@@ -2,8 +2,8 @@ package io.holdfast.harness.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.harness.fault.FaultSchedule.PlannedFault;
 import io.holdfast.harness.fault.FaultSchedule.Round;
-import io.holdfast.harness.fault.FaultSchedule.Strike;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -36,15 +36,15 @@ class FaultScheduleTest {
         for (long seed = 0; seed < 200; seed++) {
             List<Round> rounds = untilCovered(seed);
             assertThat(rounds)
-                    .flatMap(Round::strikes)
-                    .map(Strike::fault)
+                    .flatMap(Round::faults)
+                    .map(PlannedFault::fault)
                     .as("seed %d", seed)
                     .contains(Fault.values());
             assertThat(rounds)
-                    .filteredOn(round -> round.strikes().size() > 1)
+                    .filteredOn(round -> round.faults().size() > 1)
                     .allSatisfy(round ->
-                            assertThat(round.strikes())
-                                    .map(strike -> strike.fault().scope())
+                            assertThat(round.faults())
+                                    .map(planned -> planned.fault().scope())
                                     .containsExactly(Fault.Scope.NETWORK, Fault.Scope.PROCESS));
         }
     }
