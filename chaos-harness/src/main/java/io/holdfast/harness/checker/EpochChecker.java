@@ -16,13 +16,17 @@ import java.util.stream.Collectors;
  * hears of that, and then acknowledges nothing as PROTECTED.
  */
 public final class EpochChecker {
+    private static final long STEP_DOWN_MICROS = 10_000_000;
+
     private EpochChecker() {}
 
     public static CheckResult check(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
         List<Operation> healths = Operation.ok(history, OperationType.HEALTH);
         List<Operation> active =
-                healths.stream().filter(op -> op.text("role").equals("ACTIVE")).toList();
+                healths.stream()
+                        .filter(op -> isActive(op) && ownsItsEpoch(op) && op.flag("writable"))
+                        .toList();
         List<Operation> writes = Operation.ok(history, OperationType.WRITE);
         findings.requireAny(writes, "acknowledged write");
 
@@ -41,18 +45,8 @@ public final class EpochChecker {
         }
 
         TreeMap<Epoch, Long> activeSince = new TreeMap<>();
-        for (Operation health : active) {
-            activeSince.merge(epoch(health), health.end(), Math::min);
-            if (!epoch(health).site().word().equals(health.text("site"))) {
-                findings.violation(
-                        health
-                                + " shows site "
-                                + health.text("site")
-                                + " active in epoch "
-                                + epoch(health)
-                                + ".");
-            }
-        }
+        active.forEach(health -> activeSince.merge(epoch(health), health.end(), Math::min));
+        checkSteppingDown(healths, findings);
 
         Set<String> forced =
                 Operation.all(history, OperationType.FAILOVER).stream()
@@ -93,6 +87,33 @@ public final class EpochChecker {
         }
         return findings.result(
                 "epochs", healths.size() + " observations in " + activeSince.size() + " epochs");
+    }
+
+    /** A call of the other site raises a node's epoch, and so ends its writes, a moment before its role changes. */
+    private static void checkSteppingDown(List<Operation> healths, CheckResult.Findings findings) {
+        Map<String, Long> since = new HashMap<>();
+        for (Operation health : healths) {
+            if (!isActive(health) || ownsItsEpoch(health)) {
+                since.remove(health.node());
+            } else if (health.start() - since.computeIfAbsent(health.node(), _ -> health.end())
+                    > STEP_DOWN_MICROS) {
+                findings.violation(
+                        health
+                                + " still shows site "
+                                + health.text("site")
+                                + " active in epoch "
+                                + epoch(health)
+                                + ".");
+            }
+        }
+    }
+
+    private static boolean isActive(Operation health) {
+        return health.text("role").equals("ACTIVE");
+    }
+
+    private static boolean ownsItsEpoch(Operation health) {
+        return epoch(health).site().word().equals(health.text("site"));
     }
 
     private static Epoch epoch(Operation op) {

@@ -25,7 +25,7 @@ public enum OperationType {
     READ_CATALOG,
     /** A mark or sweep that has ended: {@code store}, {@code epoch}, {@code work}, {@code result}, {@code frames}. */
     GC_RUN,
-    /** A node's health: {@code site}, {@code role}, {@code epoch}. */
+    /** A node's health: {@code site}, {@code role}, {@code epoch}, {@code writable}. */
     HEALTH,
     /** An order of an epoch that the storage has left behind: {@code call}, {@code epoch}, {@code obeyed}; {@code accepted}. */
     STALE_ORDER,

@@ -199,7 +199,14 @@ class CheckersTest {
         expect(
                 INVALID,
                 EpochChecker.check(failedOver(false).health("local", "ACTIVE", "1.local").ops));
-        expect(INVALID, EpochChecker.check(failedOver(true).health("local", "ACTIVE", "2.dr").ops));
+        expect(
+                INVALID,
+                EpochChecker.check(
+                        failedOver(true)
+                                .health("local", "ACTIVE", "2.dr")
+                                .idle(11)
+                                .health("local", "ACTIVE", "2.dr")
+                                .ops));
         expect(
                 INVALID,
                 EpochChecker.check(failedOver(true).health("dr", "STANDBY", "1.local").ops));

@@ -14,6 +14,7 @@ final class TestHistory {
     private final String client;
     private String epoch = "1.local";
     private long index;
+    private long idle;
 
     TestHistory(String client) {
         this.client = client;
@@ -24,7 +25,7 @@ final class TestHistory {
         for (int i = 0; i < namesAndValues.length; i += 2) {
             fields.put((String) namesAndValues[i], namesAndValues[i + 1]);
         }
-        long start = 10L * ops.size();
+        long start = 10L * ops.size() + idle;
         ops.add(
                 new Operation(
                         ops.size(),
@@ -35,6 +36,11 @@ final class TestHistory {
                         start + 5,
                         outcome,
                         fields));
+        return this;
+    }
+
+    TestHistory idle(long seconds) {
+        idle += seconds * 1_000_000;
         return this;
     }
 
@@ -81,7 +87,18 @@ final class TestHistory {
     }
 
     TestHistory health(String site, String role, String in) {
-        return ok(OperationType.HEALTH, "node", site, "site", site, "role", role, "epoch", in);
+        return ok(
+                OperationType.HEALTH,
+                "node",
+                site,
+                "site",
+                site,
+                "role",
+                role,
+                "epoch",
+                in,
+                "writable",
+                true);
     }
 
     List<Operation> endsAs(String value, long version) {
