@@ -25,7 +25,8 @@ public final class SiteOperator {
     public static final Duration TIMEOUT = PATIENCE.plusSeconds(40);
 
     private static final String NAME = "operator";
-    private static final Set<String> STEADY_ROLES = Set.of("ACTIVE", "STANDBY", "WITNESS");
+    private static final Set<String> STEADY_ROLES =
+            Set.of("ACTIVE", "STANDBY", "WITNESS", "STORAGE");
 
     private final ClusterUnderTest cluster;
     private final History history;

@@ -112,7 +112,7 @@ final class Timeline {
                 String style =
                         switch (poll.text("role")) {
                             case "ACTIVE" -> "active";
-                            case "STANDBY", "WITNESS" -> "standby";
+                            case "STANDBY", "WITNESS", "STORAGE" -> "standby";
                             case "" -> "silent";
                             default -> "changing";
                         };
