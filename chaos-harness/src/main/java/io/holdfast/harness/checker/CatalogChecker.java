@@ -18,9 +18,16 @@ public final class CatalogChecker {
         BackupSet set = new BackupSet(history);
         List<Operation> reads = Operation.ok(history, OperationType.READ_CATALOG);
         Map<String, Map<String, String>> last = new TreeMap<>();
+        Map<String, Long> completeAt = new TreeMap<>();
         for (Operation read : reads) {
             Map<String, String> sizes = read.map("sizes");
-            boolean refilling = !read.flag("last") && wasWiped(history, read);
+            boolean refilling = isRefilling(history, read, completeAt);
+            if (set.backups().keySet().stream()
+                    .filter(piece -> set.isProtectedAt(piece, read.start()))
+                    .allMatch(piece ->
+                            sizes.containsKey(piece) || set.mayBeExpiredAt(piece, read.end()))) {
+                completeAt.put(read.node(), read.start());
+            }
             set.backups()
                     .forEach((piece, backup) -> {
                         String size = sizes.get(piece);
@@ -73,12 +80,14 @@ public final class CatalogChecker {
         return findings.result("catalog", reads.size() + " reads; " + String.join(", ", sums));
     }
 
-    /** A wiped node fills its catalog again from the other site, which takes a while. */
-    private static boolean wasWiped(List<Operation> history, Operation read) {
-        return history.stream()
+    /** A wiped node fills its catalog again from the other site. It may lack rows until a read has found it complete. */
+    private static boolean isRefilling(
+            List<Operation> history, Operation read, Map<String, Long> completeAt) {
+        return Operation.all(history, OperationType.FAULT).stream()
                 .anyMatch(op ->
                         op.text("fault").equals("wipe")
+                                && op.list("machines").contains(read.node())
                                 && op.start() < read.end()
-                                && op.list("machines").contains(read.node()));
+                                && completeAt.getOrDefault(read.node(), 0L) < op.end());
     }
 }

@@ -152,6 +152,30 @@ class CheckersTest {
         expect(INVALID, CatalogChecker.check(catalogs(Map.of("p", 7, "q", 1), Map.of("p", 7))));
     }
 
+    @Test
+    void aWipedCatalogMayLackRowsOnlyUntilItHasBeenComplete() {
+        Map<String, Integer> all = Map.of("p", 7);
+        expect(VALID, CatalogChecker.check(readsAfterWipe(List.of(Map.of(), all))));
+        expect(INVALID, CatalogChecker.check(readsAfterWipe(List.of(all, Map.of()))));
+    }
+
+    private static List<Operation> readsAfterWipe(List<Map<String, Integer>> reads) {
+        TestHistory history =
+                backup().ok(OperationType.FAULT, "fault", "wipe", "machines", List.of("l1"));
+        reads.forEach(sizes -> history.ok(OperationType.READ_CATALOG, "sizes", sizes));
+        for (String site : List.of("local", "dr")) {
+            history.ok(
+                    OperationType.READ_CATALOG,
+                    "site",
+                    site,
+                    "last",
+                    true,
+                    "sizes",
+                    Map.of("p", 7));
+        }
+        return history.ops;
+    }
+
     private static List<Operation> gc(String... runs) {
         TestHistory history = new TestHistory("gc");
         for (String run : runs) {
