@@ -7,6 +7,7 @@ import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.PollInterval;
 import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
@@ -152,7 +153,8 @@ final class SmallCluster implements AutoCloseable {
 
     /** Asks until the answer is as wished; two minutes at most. */
     <T> T await(Callable<T> asked, Predicate<T> wish) throws Exception {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
+        long began = System.nanoTime();
+        long end = began + TimeUnit.SECONDS.toNanos(120);
         String last = "";
         while (System.nanoTime() < end) {
             try {
@@ -164,7 +166,7 @@ final class SmallCluster implements AutoCloseable {
             } catch (CommandFailed notYet) {
                 last = notYet.getMessage();
             }
-            Thread.sleep(100);
+            PollInterval.sleep(began);
         }
         throw new AssertionError(
                 "waited 120 s; last seen: "

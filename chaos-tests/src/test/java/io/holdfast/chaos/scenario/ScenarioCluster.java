@@ -8,6 +8,7 @@ import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.cluster.NamespaceBackend;
+import io.holdfast.chaos.cluster.PollInterval;
 import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.chaos.compare.TreeComparer;
@@ -392,7 +393,8 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     <T> T await(String what, Asked<T> asked, Predicate<T> wish) throws Exception {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long began = System.nanoTime();
+        long end = began + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
         @Nullable Object last = "no answer";
         while (System.nanoTime() < end) {
             try {
@@ -404,7 +406,7 @@ final class ScenarioCluster implements AutoCloseable {
             } catch (CommandFailed notYet) {
                 last = notYet.getMessage();
             }
-            Thread.sleep(100);
+            PollInterval.sleep(began);
         }
         throw new AssertionError("waited for " + what + "; last seen: " + last + "\n" + logs());
     }
