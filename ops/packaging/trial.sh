@@ -29,22 +29,31 @@ says() {
     [[ $said == *"$1"* ]] || { echo "expected '$1' of '${*:2}', and got: $said" >&2 && return 1; }
 }
 
+# locked NAME COMMAND...: of two checks that need the same thing, one makes it and the other waits.
+locked() {
+    mkdir -p "$root/target"
+    (flock 8 && "${@:2}" 8>&-) 8>"$root/target/$1.lock"
+}
+
 # Sets $version.
 make_packages() {
-    if [[ -z ${HOLDFAST_PACKAGES:-} ]]; then
-        "$root/holdfast" --version >/dev/null # builds what is missing
-        if [[ ! -f $packages/SHA256SUMS || ! -f $packages/holdfast/lib/server.aot ||
-            -n $(find "$root"/{,libs/,server/}*/src/main "$root/ops" -newer "$packages/SHA256SUMS" -print -quit) ]]; then
-            # shellcheck disable=SC2016 # of the inner shell
-            unshare --net sh -c 'ip link set lo up && exec "$0"' "$root/ops/package"
-        fi
-    fi
+    [[ -n ${HOLDFAST_PACKAGES:-} ]] || locked package package_if_stale
     version=$("$packages/holdfast/bin/holdfast" --version)
     version=${version#holdfast }
 }
 
+package_if_stale() {
+    "$root/holdfast" --version >/dev/null # builds what is missing
+    if [[ ! -f $packages/SHA256SUMS || ! -f $packages/holdfast/lib/server.aot ||
+        -n $(find "$root"/{,libs/,server/}*/src/main "$root/ops" -newer "$packages/SHA256SUMS" -print -quit) ]]; then
+        # shellcheck disable=SC2016 # of the inner shell
+        unshare --net sh -c 'ip link set lo up && exec "$0"' "$root/ops/package"
+    fi
+}
+
 # The least of Debian 12 that boots, in $bare: no Java. Made once.
-make_bare_root() {
+make_bare_root() { locked bare-debian bootstrap_if_missing; }
+bootstrap_if_missing() {
     [[ ! -d $bare ]] || return 0
     needs debootstrap debootstrap
     say "debootstrap"
