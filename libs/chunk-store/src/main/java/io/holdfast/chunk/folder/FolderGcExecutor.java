@@ -202,11 +202,13 @@ final class FolderGcExecutor {
             pinned.or(fossils.pinned());
         }
         long run = ((GcEffect.Walk) decision.effects().getLast()).run();
-        // Whether somebody needs what is damaged is for the repair to say.
+        // The walk cannot read damaged frames, so they count as reached until it is over.
         BitSet reached = index.damaged().get(0, end);
         BitSet pieces = index.pieces().get(0, end);
         pieces.andNot(reached);
         try {
+            DamageRetention damage = new DamageRetention(index, reached, expired);
+            ReachableFrames.Graph graph = n -> children(n, damage::needed);
             PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
             for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
                 ChunkIndex.Located at = index.get(n);
@@ -222,15 +224,19 @@ final class FolderGcExecutor {
             BitSet keptParts = new BitSet();
             parts.parts().forEach(part -> keptParts.set(part.frame(), !parts.isOver(part)));
             if (marking instanceof PoolMembership.Shared shared) {
-                reachShare(roots, shared, reached);
+                reachShare(roots, shared, graph, reached);
             } else if (marking instanceof PoolMembership.Alone alone) {
                 keptParts.or(reachWhole(roots, alone.mayLack(), reached));
             } else {
                 throw new IllegalArgumentException("No mark is to be made: " + marking);
             }
             // After the whole pieces, so that what they share with others is checked.
-            ReachableFrames.from(keptParts, this::children, reached);
-            ReachableFrames.from(pinned, this::children, reached);
+            ReachableFrames.from(keptParts, graph, reached);
+            // A session may pin a node that cannot be read yet. It is as young as one that comes
+            // later.
+            ReachableFrames.from(
+                    pinned, n -> n < index.durable() ? graph.children(n) : new int[0], reached);
+            reached.andNot(damage.garbage());
         } catch (IOException | RuntimeException e) {
             synchronized (this) {
                 step(new GcEvent.WalkFailed(run));
@@ -306,7 +312,8 @@ final class FolderGcExecutor {
     }
 
     /** First below the pieces that are not handed over: a node that they share with others keeps all that it names. */
-    private void reachShare(BitSet roots, PoolMembership.Shared shared, BitSet reached)
+    private void reachShare(
+            BitSet roots, PoolMembership.Shared shared, ReachableFrames.Graph graph, BitSet reached)
             throws IOException {
         BitSet others = new BitSet();
         roots.stream()
@@ -317,11 +324,11 @@ final class FolderGcExecutor {
                     int now = index.number(index.get(first).id());
                     others.set(now < 0 ? first : now);
                 });
-        ReachableFrames.from(others, this::children, reached);
+        ReachableFrames.from(others, graph, reached);
         ReachableFrames.from(
                 roots,
                 n ->
-                        Arrays.stream(children(n))
+                        Arrays.stream(graph.children(n))
                                 .filter(child ->
                                         index.kind(child) != FrameKind.DATA
                                                 || shared.owns().test(index.get(child).id()))
@@ -581,6 +588,8 @@ final class FolderGcExecutor {
                     }
                     return children;
                 };
+        BitSet keptDamage = (BitSet) damaged.clone();
+        fossilsNow.fossils().values().forEach(keptDamage::andNot);
         SweepRequestEstimator costs = new SweepRequestEstimator(index, home);
         GcPlan plan =
                 GcPlan.of(
@@ -588,7 +597,7 @@ final class FolderGcExecutor {
                         end,
                         n -> gone.get(n) ? 0 : files.bytes(index.get(n)),
                         graph,
-                        damaged,
+                        keptDamage,
                         fossilsNow,
                         stateNow,
                         order,

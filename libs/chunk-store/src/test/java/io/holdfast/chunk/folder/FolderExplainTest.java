@@ -204,20 +204,23 @@ class FolderExplainTest {
     void aPackWithDamageKeepsItsGarbage() throws Exception {
         store.close();
         open(ONE_PACK);
+        List<byte[]> unexpired = Samples.pieceFrames(77, 1);
+        put(unexpired);
         putBoth();
-        TailEntry first = store.inventory().getFirst();
+        TailEntry header = store.inventory().get(unexpired.size() - 1);
         store.close();
-        flip(pack(1), first.after().offset() - 1);
+        flip(pack(1), header.after().offset() - 1);
         open(ONE_PACK);
         markTwice();
         GcPlan before = explain();
-        long damaged = first.frameBytes() + PackFormat.RECORD_BYTES;
+        long damaged = header.frameBytes() + PackFormat.RECORD_BYTES;
+        long garbage = records(going) + records(unexpired) - damaged;
         assertThat(bytes(before, Outcome.STAYS, "damaged")).isEqualTo(damaged);
-        assertThat(before.bytes(Outcome.GOES)).isEqualTo(records(going) - damaged);
+        assertThat(before.bytes(Outcome.GOES)).isEqualTo(garbage);
         sweep();
         GcPlan after = explain();
         assertThat(bytes(after, Outcome.DELETED, "pack is damaged"))
-                .isEqualTo(records(going) - damaged)
+                .isEqualTo(garbage)
                 .isGreaterThan(bytesOf(".pack") / 5);
         assertThat(bytes(after, Outcome.DELETED, "takes no space on the disk")).isZero();
     }

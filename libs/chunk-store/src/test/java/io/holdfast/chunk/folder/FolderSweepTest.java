@@ -393,6 +393,101 @@ class FolderSweepTest {
         assertThat(sweep()).isInstanceOf(GcEffect.Wait.class);
     }
 
+    @Test
+    void aMarkPassesOverNodesThatAreNotDurableYet() throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 2);
+        for (byte[] frame : frames.subList(0, frames.size() - 1)) {
+            store.append(Samples.SESSION, frame, 0, frame.length);
+        }
+        markTwice(Set.of());
+        assertThat(store.commitPiece(Samples.SESSION, frames.getLast())).isEmpty();
+    }
+
+    /** Flips a bit of a frame on disk, and lets the store find it. */
+    private void rot(byte[] frame) throws IOException {
+        ChunkId id = Samples.id(frame);
+        TailEntry entry =
+                store.inventory().stream().filter(t -> t.id().equals(id)).findFirst().orElseThrow();
+        Path file =
+                folder.resolve("packs").resolve(PackFormat.packName((int) entry.after().pack()));
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[(int) entry.after().offset() - 5] ^= 1;
+        Files.write(file, bytes);
+        assertThatThrownBy(() -> store.read(id)).isInstanceOf(StoreException.Corrupt.class);
+    }
+
+    @Test
+    void repairedDamageDoesNotReturnWhenItsBackupIsSwept() throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 10);
+        ChunkId piece = put(Samples.SESSION, frames);
+        rot(frames.getFirst());
+        put(Samples.SESSION, frames);
+        store.release(Samples.SESSION);
+        assertThat(store.damagedFrames()).isZero();
+        markTwice(Set.of(piece));
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        assertThat(store.damagedFrames()).isZero();
+        assertThat(store.inventory()).isEmpty();
+    }
+
+    @Test
+    void aRepairedBackupStaysWholeWhenTheDamagedCopyIsSwept() throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 10);
+        put(Samples.SESSION, frames);
+        rot(frames.getFirst());
+        rot(frames.getLast());
+        put(Samples.SESSION, frames);
+        store.release(Samples.SESSION);
+        markTwice(Set.of());
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        for (int life = 0; life < 2; life++) {
+            assertThat(whole(frames)).isTrue();
+            assertThat(store.inventory()).hasSameSizeAs(frames);
+            reopen();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void damageThatCannotBeRepairedEndsWithItsBackup(boolean ofPieceFrame) throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 10);
+        ChunkId piece = put(Samples.SESSION, frames);
+        store.release(Samples.SESSION);
+        rot(ofPieceFrame ? frames.getLast() : frames.getFirst());
+        markTwice(Set.of(piece));
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        assertThat(store.damagedFrames()).isZero();
+    }
+
+    @Test
+    void damageBelowADamagedPieceFrameStaysKnown() throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 10);
+        put(Samples.SESSION, frames);
+        store.release(Samples.SESSION);
+        rot(frames.getFirst());
+        rot(frames.getLast());
+        markTwice(Set.of());
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        assertThat(store.damagedFrames()).isEqualTo(2);
+    }
+
+    @Test
+    void damageThatAPinnedNodeNamesStaysKnown() throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 10);
+        ChunkId piece = put(Samples.SESSION, frames);
+        store.release(Samples.SESSION);
+        rot(frames.getFirst());
+        byte[] root = frames.get(frames.size() - 2);
+        store.append(Samples.SESSION, root, 0, root.length);
+        markTwice(Set.of(piece));
+        assertThat(
+                        store.collected().fossils().values().stream()
+                                .mapToLong(count -> count.frames())
+                                .sum())
+                .as("only the PIECE frame is a fossil")
+                .isOne();
+    }
+
     /** The process dies before each replacement of a file in turn. */
     @Test
     void aSweepThatDiesAnywhereLeavesNoPieceWithoutItsFrames() throws Exception {
