@@ -216,7 +216,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.await("for you");
         browser.look("approval-queue");
         browser.press("ada:");
-        browser.type("Why", MARKUP);
+        browser.type("Reason", MARKUP);
         browser.press("Reject");
         browser.await("Nothing waits");
         browser.look("approval-ended");

@@ -293,7 +293,10 @@ class DevicesIT {
         cluster.says(0, "backup", "model-north");
 
         assertThat(stops(3, with(passphrase, "--lines")))
-                .contains("~ climate.conf", "+ backdoor = on", "settings of model-north for");
+                .contains(
+                        "~ climate.conf",
+                        "+ backdoor = on",
+                        "settings of model-north are not confirmed");
         assertThat(conf("thermostat-7")).hasContent("factory");
         cluster.says(0, with(passphrase, good));
         assertRestored();
