@@ -401,7 +401,10 @@ public final class FrameShipper implements AutoCloseable {
         LogPosition end = local.durableEnd();
         ChunkStore.LogRange lag = lag(book.resume(), end);
         meter.begin(book.resume(), end, lag.frames(), lag.bytes());
-        try (StorageClient.PutStream put = client.put(session)) {
+        // The members of a pool have a connection each, and together would take too many of the
+        // peer's streams.
+        try (StorageClient.PutStream put =
+                local.pooling().isPooled() ? client.put(session) : client.putUnordered(session)) {
             Run run = new Run(session, put);
             run.loop();
             put.finish();

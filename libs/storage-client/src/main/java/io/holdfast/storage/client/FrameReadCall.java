@@ -23,15 +23,27 @@ import java.util.function.Supplier;
  * A streaming read of many frames. The caller's thread requests ahead and consumes frames in order; at most {@value #PREFETCH}
  * replies are buffered.
  */
-final class FrameReadCall {
-    /** Replies on their way or waiting, at most. */
-    static final int PREFETCH = 8;
+final class FrameReadCall implements AutoCloseable {
+    /** Parsed replies that wait, at most. Further ones wait in the flow-control window. */
+    static final int PREFETCH = 3;
 
     /** Ids asked for and not yet answered, at most; ids are cheap, frames are not. */
     static final int ASKED = 512;
 
     /** A storage waits once for as many as it has been asked for ({@code FrameReadHandler}). */
     private static final int BATCH = 256;
+
+    /** The storage has answered that it cannot serve this call now. */
+    static final class Busy extends IOException {
+        private static final long serialVersionUID = 1;
+
+        final RemoteException.Unavailable refusal;
+
+        Busy(RemoteException.Unavailable refusal) {
+            super(refusal);
+            this.refusal = refusal;
+        }
+    }
 
     private sealed interface Event {
         record Reply(List<byte[]> frames) implements Event {}
@@ -44,97 +56,129 @@ final class FrameReadCall {
     private final StorageSession session;
     private final long stallNanos;
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>(); // by request(n)
+    private final Iterator<ChunkId> ids;
+    private final LinkLatency latency;
+    private final long startNanos = System.nanoTime();
+    private final ArrayDeque<ChunkId> asked = new ArrayDeque<>();
+    private final ArrayDeque<byte[]> received = new ArrayDeque<>();
+    private boolean first = true;
+    private boolean halfClosed;
+    private boolean closed;
 
+    /** Starts the call, and asks for the first frames. */
     FrameReadCall(
             ClientCall<ReadRequest, List<byte[]>> call,
             Supplier<RequestContext> contexts,
             StorageSession session,
-            long stallNanos) {
+            long stallNanos,
+            Iterator<ChunkId> ids,
+            LinkLatency latency) {
         this.call = call;
         this.contexts = contexts;
         this.session = session;
         this.stallNanos = stallNanos;
+        this.ids = ids;
+        this.latency = latency;
+        call.start(new Callbacks(), new Metadata());
+        call.request(PREFETCH);
+        try {
+            askAhead();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
     }
 
-    void run(Iterator<ChunkId> ids, FrameSink sink) throws IOException {
-        call.start(
-                new ClientCall.Listener<>() {
-                    @Override
-                    public void onMessage(List<byte[]> frames) {
-                        events.add(new Event.Reply(frames));
-                    }
+    private final class Callbacks extends ClientCall.Listener<List<byte[]>> {
+        @Override
+        public void onHeaders(Metadata headers) {
+            latency.answered(startNanos);
+        }
 
-                    @Override
-                    public void onClose(Status status, Metadata trailers) {
-                        events.add(new Event.Closed(status, trailers));
-                    }
-                },
-                new Metadata());
-        call.request(PREFETCH);
-        boolean done = false;
-        try {
-            pump(ids, sink);
-            done = true;
-        } finally {
-            if (!done) {
-                call.cancel("The reader gave up", null);
+        @Override
+        public void onMessage(List<byte[]> frames) {
+            events.add(new Event.Reply(frames));
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            events.add(new Event.Closed(status, trailers));
+        }
+    }
+
+    /** Hands the next frame to {@code sink}. @return false when all have been, and the storage has ended the call */
+    boolean deliverNext(FrameSink sink) throws IOException {
+        while (received.isEmpty() && !closed) {
+            askAhead();
+            receive();
+        }
+        byte[] frame = received.poll();
+        if (frame == null) {
+            return false;
+        }
+        ChunkId id = asked.poll();
+        if (id == null) {
+            throw new RemoteException.Unknown(
+                    "The storage sent a frame that nobody asked for", null);
+        }
+        sink.accept(id, frame);
+        return true;
+    }
+
+    @Override
+    public void close() {
+        if (!closed) {
+            call.cancel("The reader gave up", null);
+        }
+    }
+
+    private void askAhead() {
+        while (!halfClosed && asked.size() <= ASKED - BATCH) {
+            List<ChunkId> batch = new ArrayList<>(BATCH);
+            while (batch.size() < BATCH && ids.hasNext()) {
+                batch.add(ids.next());
+            }
+            if (!batch.isEmpty()) {
+                ReadRequest.Builder request =
+                        ReadRequest.newBuilder().setIds(WireCodec.bytes(batch));
+                if (first) {
+                    request.setContext(contexts.get())
+                            .setSession(WireCodec.bytes(session.id()))
+                            .setTogether(true);
+                    first = false;
+                }
+                call.sendMessage(request.build());
+                asked.addAll(batch);
+            }
+            if (batch.size() < BATCH) {
+                call.halfClose();
+                halfClosed = true;
             }
         }
     }
 
-    private void pump(Iterator<ChunkId> ids, FrameSink sink) throws IOException {
-        ArrayDeque<ChunkId> asked = new ArrayDeque<>();
-        boolean first = true;
-        boolean halfClosed = false;
-        while (true) {
-            while (!halfClosed && asked.size() <= ASKED - BATCH) {
-                List<ChunkId> batch = new ArrayList<>(BATCH);
-                while (batch.size() < BATCH && ids.hasNext()) {
-                    batch.add(ids.next());
-                }
-                if (!batch.isEmpty()) {
-                    ReadRequest.Builder request =
-                            ReadRequest.newBuilder().setIds(WireCodec.bytes(batch));
-                    if (first) {
-                        request.setContext(contexts.get())
-                                .setSession(WireCodec.bytes(session.id()))
-                                .setTogether(true);
-                        first = false;
-                    }
-                    call.sendMessage(request.build());
-                    asked.addAll(batch);
-                }
-                if (batch.size() < BATCH) {
-                    call.halfClose();
-                    halfClosed = true;
-                }
+    private void receive() throws IOException {
+        switch (next()) {
+            case Event.Reply reply -> {
+                received.addAll(reply.frames());
+                call.request(1);
             }
-            switch (next()) {
-                case Event.Reply reply -> {
-                    for (byte[] frame : reply.frames()) {
-                        ChunkId id = asked.poll();
-                        if (id == null) {
-                            throw new RemoteException.Unknown(
-                                    "The storage sent a frame that nobody asked for", null);
-                        }
-                        sink.accept(id, frame);
-                    }
-                    call.request(1);
+            case Event.Closed end -> {
+                closed = true;
+                if (!end.status().isOk()) {
+                    RemoteException why =
+                            RpcErrors.of(end.status(), end.trailers(), end.status().getCause());
+                    throw why instanceof RemoteException.Unavailable refusal && refusal.fromServer()
+                            ? new Busy(refusal)
+                            : why;
                 }
-                case Event.Closed closed -> {
-                    if (!closed.status().isOk()) {
-                        throw RpcErrors.of(
-                                closed.status(), closed.trailers(), closed.status().getCause());
-                    }
-                    if (!asked.isEmpty()) {
-                        throw new RemoteException.Unknown(
-                                "The storage ended the read "
-                                        + asked.size()
-                                        + " frames too early, before "
-                                        + asked.peek(),
-                                null);
-                    }
-                    return;
+                if (!asked.isEmpty()) {
+                    throw new RemoteException.Unknown(
+                            "The storage ended the read "
+                                    + asked.size()
+                                    + " frames too early, before "
+                                    + asked.peek(),
+                            null);
                 }
             }
         }

@@ -5,12 +5,9 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.transport.wire.RemoteException;
-import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -21,7 +18,7 @@ import java.util.function.LongConsumer;
  */
 final class PoolUpload implements StorageClient.PutStream {
     private final PoolSession pool;
-    private final Map<String, Lane> lanes = new LinkedHashMap<>();
+    private final Map<String, Lane> lanes = new ConcurrentSkipListMap<>();
 
     /** Held while a frame is given to the streams, so that each has its frames in the order of their numbers. */
     private final ReentrantLock putting = new ReentrantLock();
@@ -29,20 +26,7 @@ final class PoolUpload implements StorageClient.PutStream {
     private volatile long sent;
     private volatile LongConsumer listener = _ -> {};
 
-    /** A frame's number in the whole, and in one member's stream. */
-    private record Sent(long whole, long own) {}
-
-    private static final class Lane {
-        final String node;
-        final StorageClient.PutStream stream;
-        final Deque<Sent> waiting = new ConcurrentLinkedDeque<>();
-        final AtomicLong durable = new AtomicLong();
-
-        Lane(String node, StorageClient.PutStream stream) {
-            this.node = node;
-            this.stream = stream;
-        }
-    }
+    private record Lane(String node, UploadLane frames) {}
 
     private interface Step {
         void take(Lane lane) throws RemoteException;
@@ -50,12 +34,10 @@ final class PoolUpload implements StorageClient.PutStream {
 
     PoolUpload(PoolSession pool, Function<String, StorageClient.PutStream> open) {
         this.pool = pool;
-        pool.present().forEach(node -> lanes.put(node, new Lane(node, open.apply(node))));
-        for (Lane lane : lanes.values()) {
-            lane.stream.onDurable(sequence -> {
-                lane.durable.accumulateAndGet(sequence, Math::max);
-                listener.accept(durableSequence());
-            });
+        for (String node : pool.present()) {
+            UploadLane frames =
+                    new UploadLane(open.apply(node), () -> listener.accept(durableSequence()));
+            lanes.put(node, new Lane(node, frames));
         }
     }
 
@@ -66,10 +48,7 @@ final class PoolUpload implements StorageClient.PutStream {
         putting.lock();
         try {
             long whole = sent + 1;
-            Step send =
-                    lane ->
-                            lane.waiting.add(
-                                    new Sent(whole, lane.stream.put(frame, offset, length)));
+            Step send = lane -> lane.frames.put(whole, frame, offset, length);
             if (data) {
                 boolean taken = false;
                 while (!taken) {
@@ -113,7 +92,7 @@ final class PoolUpload implements StorageClient.PutStream {
 
     @Override
     public void flush() throws RemoteException {
-        each(lane -> lane.stream.flush());
+        each(lane -> lane.frames.stream.flush());
     }
 
     /** Takes no lock of a stream: those call it. */
@@ -121,13 +100,9 @@ final class PoolUpload implements StorageClient.PutStream {
     public synchronized long durableSequence() {
         long durable = sent;
         for (Lane lane : lanes.values()) {
-            boolean absent = pool.absent().contains(lane.node);
-            Sent first = lane.waiting.peek();
-            while (first != null && (absent || first.own() <= lane.durable.get())) {
-                lane.waiting.remove();
-                first = lane.waiting.peek();
+            if (!pool.absent().contains(lane.node)) {
+                durable = lane.frames.durableUpTo(durable);
             }
-            durable = first == null ? durable : Math.min(durable, first.whole() - 1);
         }
         return durable;
     }
@@ -135,16 +110,7 @@ final class PoolUpload implements StorageClient.PutStream {
     @Override
     public void awaitDurable(long sequence) throws RemoteException {
         flush();
-        each(lane -> {
-            long last =
-                    lane.waiting.stream()
-                            .filter(frame -> frame.whole() <= sequence)
-                            .mapToLong(Sent::own)
-                            .max()
-                            .orElse(0);
-            lane.stream.awaitDurable(last);
-            lane.durable.accumulateAndGet(last, Math::max);
-        });
+        each(lane -> lane.frames.awaitDurable(sequence));
         listener.accept(durableSequence());
     }
 
@@ -156,11 +122,11 @@ final class PoolUpload implements StorageClient.PutStream {
     @Override
     public void finish() throws RemoteException {
         awaitDurable(sent);
-        each(lane -> lane.stream.finish());
+        each(lane -> lane.frames.stream.finish());
     }
 
     @Override
     public void close() {
-        lanes.values().forEach(lane -> lane.stream.close());
+        lanes.values().forEach(lane -> lane.frames.stream.close());
     }
 }

@@ -34,11 +34,13 @@ import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.FormatException;
+import io.holdfast.transport.tls.MultiConnectionChannel;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
@@ -81,6 +83,8 @@ public final class StorageClient implements StorageTarget {
     private final Channel channel;
     private final Supplier<RequestContext> contexts;
     private final Options options;
+    private final LinkLatency latency = new LinkLatency();
+    private final StripedReader reader;
 
     /**
      * A client over a channel of {@code GrpcTls}, which stays the caller's.
@@ -91,6 +95,7 @@ public final class StorageClient implements StorageTarget {
         this.channel = channel;
         this.contexts = contexts;
         this.options = options;
+        this.reader = new StripedReader(latency, options.stallTimeout());
     }
 
     /**
@@ -209,10 +214,19 @@ public final class StorageClient implements StorageTarget {
     /** Opens a stream of frames; its errors come from its own methods. */
     @Override
     public PutStream put(StorageSession session) {
+        return put(session, 0);
+    }
+
+    @Override
+    public PutStream putUnordered(StorageSession session) {
+        return new StripedUpload(connection -> put(session, connection), latency::isLong);
+    }
+
+    private PutStream put(StorageSession session, int connection) {
         return new FrameUploadCall(
                 channel.newCall(
                         StorageGrpc.getPutMethod(),
-                        CallOptions.DEFAULT.withOnReadyThreshold(SEND_AHEAD_BYTES)),
+                        on(connection).withOnReadyThreshold(SEND_AHEAD_BYTES)),
                 contexts,
                 session,
                 options);
@@ -259,8 +273,8 @@ public final class StorageClient implements StorageTarget {
     }
 
     /**
-     * Reads frames and hands them to {@code sink} in the order of {@code ids}, in this thread. Ids are
-     * pulled up to some hundreds ahead, so {@code ids} may be lazy; a few frames are prefetched.
+     * Reads frames and hands them to {@code sink} in the order of {@code ids}, in this thread. A few frames are
+     * prefetched. While the storage has no stream free, it waits for up to the stall timeout.
      *
      * @throws RemoteException NOT_FOUND or CORRUPT name the frame; those before it have been handed on
      * @throws IOException what the sink threw
@@ -268,16 +282,28 @@ public final class StorageClient implements StorageTarget {
     @Override
     public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
             throws IOException {
-        Iterator<ChunkId> iterator = ids.iterator();
-        if (!iterator.hasNext()) {
-            return;
-        }
-        new FrameReadCall(
-                        channel.newCall(ParsedReadReply.METHOD, CallOptions.DEFAULT),
-                        contexts,
-                        session,
-                        options.stallTimeout().toNanos())
-                .run(iterator, sink);
+        List<ChunkId> all = new ArrayList<>();
+        ids.forEach(all::add);
+        reader.read(
+                all,
+                (connection, some) ->
+                        new FrameReadCall(
+                                channel.newCall(ParsedReadReply.METHOD, on(connection)),
+                                contexts,
+                                session,
+                                options.stallTimeout().toNanos(),
+                                some,
+                                latency),
+                sink);
+    }
+
+    @Override
+    public int readsToFillLink() {
+        return latency.isLong() ? LinkLatency.CONNECTIONS : 1;
+    }
+
+    private static CallOptions on(int connection) {
+        return CallOptions.DEFAULT.withOption(MultiConnectionChannel.CONNECTION, connection);
     }
 
     /** Ends a session; harmless when it has ended. */
@@ -398,12 +424,17 @@ public final class StorageClient implements StorageTarget {
     private <A, B> B call(MethodDescriptor<A, B> method, A request, int timeouts)
             throws RemoteException {
         try {
-            return ClientCalls.blockingUnaryCall(
-                    channel,
-                    method,
-                    CallOptions.DEFAULT.withDeadlineAfter(
-                            options.callTimeout().toNanos() * timeouts, TimeUnit.NANOSECONDS),
-                    request);
+            long sentNanos = System.nanoTime();
+            B reply =
+                    ClientCalls.blockingUnaryCall(
+                            channel,
+                            method,
+                            CallOptions.DEFAULT.withDeadlineAfter(
+                                    options.callTimeout().toNanos() * timeouts,
+                                    TimeUnit.NANOSECONDS),
+                            request);
+            latency.answered(sentNanos);
+            return reply;
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
         }

@@ -32,6 +32,16 @@ public interface StorageTarget {
     /** Opens a stream of frames. */
     StorageClient.PutStream put(StorageSession session);
 
+    /** Opens a stream whose frames may arrive in any order, which lets it fill a long link. */
+    default StorageClient.PutStream putUnordered(StorageSession session) {
+        return put(session);
+    }
+
+    /** How many reads should be open at once, judging by how long the answers so far have taken. */
+    default int readsToFillLink() {
+        return 1;
+    }
+
     /** Commits a PIECE frame as a data piece. Idempotent. */
     CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException;
 

@@ -253,6 +253,13 @@ public final class GrpcTls {
 
     private static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
+        return roles.contains(PeerIdentity.STORAGE)
+                ? new MultiConnectionChannel(() -> connection(endpoint, tls, trust, roles))
+                : connection(endpoint, tls, trust, roles);
+    }
+
+    private static ManagedChannel connection(
+            Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
         boolean agent = roles.contains(PeerIdentity.AGENT);
         SslContextBuilder ssl =
                 SslContextBuilder.forClient().keyManager(tls.keyManager()).trustManager(trust);

@@ -1,0 +1,103 @@
+package io.holdfast.storage.client;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Reads from one storage, over several connections while the link is long. When the storage has no stream free, it waits and
+ * goes on with a single one. Thread-safe.
+ */
+final class StripedReader {
+    /** A shorter read is not worth several calls. */
+    private static final int LEAST_FRAMES = 8;
+
+    private static final long FIRST_PAUSE_MILLIS = 20;
+    private static final long LONGEST_PAUSE_MILLIS = 1_000;
+
+    /** Starts a call for some ids on the connection with this number. */
+    interface Calls extends BiFunction<Integer, Iterator<ChunkId>, FrameReadCall> {}
+
+    private final LinkLatency latency;
+    private final Duration patience;
+    private final AtomicInteger openCalls = new AtomicInteger();
+    private final AtomicInteger lastConnection = new AtomicInteger();
+
+    /** @param patience how long to wait for a free stream */
+    StripedReader(LinkLatency latency, Duration patience) {
+        this.latency = latency;
+        this.patience = patience;
+    }
+
+    /** Hands the frames to {@code sink} in the order of {@code ids}. */
+    void read(List<ChunkId> ids, Calls open, FrameSink sink) throws IOException {
+        AtomicInteger done = new AtomicInteger();
+        FrameSink counting =
+                (id, frame) -> {
+                    sink.accept(id, frame);
+                    done.incrementAndGet();
+                };
+        long waited = 0;
+        while (done.get() < ids.size()) {
+            List<ChunkId> rest = ids.subList(done.get(), ids.size());
+            try {
+                readStripes(rest, waited == 0 ? stripesFor(rest) : 1, open, counting);
+            } catch (FrameReadCall.Busy busy) {
+                if (waited >= patience.toMillis()) {
+                    throw busy.refusal;
+                }
+                waited += pause(Math.clamp(waited, FIRST_PAUSE_MILLIS, LONGEST_PAUSE_MILLIS));
+            }
+        }
+    }
+
+    /** One for each connection that no other read uses. */
+    private int stripesFor(List<ChunkId> ids) {
+        return latency.isLong() && ids.size() >= LEAST_FRAMES
+                ? Math.max(1, LinkLatency.CONNECTIONS - openCalls.get())
+                : 1;
+    }
+
+    private void readStripes(List<ChunkId> ids, int stripes, Calls open, FrameSink sink)
+            throws IOException {
+        boolean spread = latency.isLong() && ids.size() > 1;
+        List<FrameReadCall> calls = new ArrayList<>();
+        try {
+            for (int first = 0; first < stripes; first++) {
+                Iterator<ChunkId> stripe =
+                        IntStream.iterate(first, i -> i < ids.size(), i -> i + stripes)
+                                .mapToObj(ids::get)
+                                .iterator();
+                calls.add(open.apply(spread ? nextConnection() : 0, stripe));
+                openCalls.incrementAndGet();
+            }
+            for (int turn = 0, ended = 0; ended < stripes; turn = (turn + 1) % stripes) {
+                ended += calls.get(turn).deliverNext(sink) ? 0 : 1;
+            }
+        } finally {
+            calls.forEach(FrameReadCall::close);
+            openCalls.addAndGet(-calls.size());
+        }
+    }
+
+    private int nextConnection() {
+        return lastConnection.updateAndGet(last -> last % LinkLatency.CONNECTIONS + 1);
+    }
+
+    private static long pause(long millis) throws RemoteException {
+        try {
+            Thread.sleep(millis);
+            return millis;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new RemoteException.Unavailable("Interrupted in a read", e);
+        }
+    }
+}
