@@ -163,6 +163,11 @@ public final class RemoteStorage implements JobStorage {
     }
 
     @Override
+    public int readsToFillLink() {
+        return client.readsToFillLink();
+    }
+
+    @Override
     public void close() {
         synchronized (opening) {
             if (stream != null) {

@@ -2,9 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
-import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
@@ -15,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,14 +31,19 @@ final class FileContentWriter implements AutoCloseable {
     private final JobMonitor monitor;
     private final AttributeWriter attributes;
     private final FileFlagWriter flags;
-    private final JobStorage storage;
+    private final ChunkFetcher chunks;
+    private final LongConsumer written;
     private final RestoreFolderManager folders;
-    private final FrameDecoder decoder = new FrameDecoder();
     private @Nullable Open open;
 
+    /**
+     * @param chunks closed with this writer
+     * @param written told of all bytes of content
+     */
     FileContentWriter(
             SharedRestoreContext state,
-            JobStorage storage,
+            ChunkFetcher chunks,
+            LongConsumer written,
             int target,
             AttributeWriter attributes,
             FileFlagWriter flags) {
@@ -48,7 +52,8 @@ final class FileContentWriter implements AutoCloseable {
         this.monitor = state.monitor();
         this.attributes = attributes;
         this.flags = flags;
-        this.storage = storage;
+        this.chunks = chunks;
+        this.written = written;
         this.folders = new RestoreFolderManager(target, state::temporaryName);
     }
 
@@ -135,13 +140,13 @@ final class FileContentWriter implements AutoCloseable {
             }
             int[] done = {0};
             try {
-                storage.read(
-                        wanted.stream().map(one -> one.chunk().id()).toList(),
-                        (id, frame) -> {
+                chunks.fetch(
+                        wanted.stream().map(Wanted::chunk).toList(),
+                        withContent.size() == 1 && wanted.size() > 1,
+                        chunk -> {
                             Wanted one = wanted.get(done[0]++);
-                            byte[] plain = null;
                             for (int i = 0; i < one.files(); i++) {
-                                plain = chunk(withContent.get(one.file() + i), one, frame, plain);
+                                chunk(withContent.get(one.file() + i), one.index(), chunk);
                             }
                         });
                 // The rest of a file that has failed is not read: it would count against no limit.
@@ -187,33 +192,25 @@ final class FileContentWriter implements AutoCloseable {
         damaged(file, damage);
     }
 
-    /**
-     * One chunk of a file; a failure that concerns the file alone is told and does not throw.
-     *
-     * @param opened the frame's plain bytes, if an earlier file has needed them
-     * @return the same, for the next file
-     */
-    private byte @Nullable [] chunk(
-            FileToRestore file, Wanted wanted, byte[] frame, byte @Nullable [] opened)
-            throws IOException {
+    /** One chunk of a file; a failure that concerns the file alone is told and does not throw. */
+    private void chunk(FileToRestore file, int index, ChunkFetcher.Chunk chunk) throws IOException {
         monitor.checkCancelled();
         monitor.checkBytes();
-        if (wanted.index() == 0 && !begin(file)) {
-            return opened;
+        if (index == 0 && !begin(file)) {
+            return;
         }
         Open at = open;
         if (at == null || at.task != file) {
-            return opened; // failed before, which was told
+            return; // failed before, which was told
         }
         byte[] plain;
         try {
-            plain = opened == null ? decoder.data(wanted.chunk(), frame) : opened;
+            plain = chunk.plain();
         } catch (StoreException.Corrupt e) {
             damaged(file, String.valueOf(e.getMessage()));
-            return null;
+            return;
         }
-        append(at, wanted.index(), plain);
-        return plain;
+        append(at, index, plain);
     }
 
     private void append(Open at, int index, byte[] plain) throws IOException {
@@ -281,6 +278,7 @@ final class FileContentWriter implements AutoCloseable {
         at.endsInHole = hole;
         at.dataBytes += to - from;
         monitor.countRead(to - from);
+        written.accept(hole ? 0 : to - from);
         while (from < to) {
             int length = (int) Math.min(to - from, at.untilHole());
             if (!hole) {
@@ -396,7 +394,7 @@ final class FileContentWriter implements AutoCloseable {
     public void close() {
         abandon();
         folders.close();
-        decoder.close();
+        chunks.close();
     }
 
     private static byte[] concat(byte[] a, byte[] b) {

@@ -31,6 +31,8 @@ final class RestoreTreeWriter {
     private final ContentComparer content;
     private final AttributeWriter attributes;
     private final FileFlagWriter flags;
+    private final ChunkFetcher.SharedDecoders decoders;
+    private final EarlyWriteback writeback = new EarlyWriteback();
     private final RestoreWriteQueue queue;
     private final HardLinkRestorer links;
     private final PieceReader piece;
@@ -97,10 +99,19 @@ final class RestoreTreeWriter {
         this.owners = new OwnerMapper(spec.numericOwners(), monitor);
         this.attributes = new AttributeWriter(monitor, owners, spec.unprivileged());
         this.flags = new FileFlagWriter(state);
+        this.decoders = new ChunkFetcher.SharedDecoders(spec.workers());
         this.queue =
                 new RestoreWriteQueue(
                         state,
-                        () -> new FileContentWriter(state, storage, target, attributes, flags));
+                        () -> Math.max(spec.workers(), storage.readsToFillLink()),
+                        () ->
+                                new FileContentWriter(
+                                        state,
+                                        new ChunkFetcher(storage, decoders),
+                                        bytes -> writeback.wrote(target, bytes),
+                                        target,
+                                        attributes,
+                                        flags));
         this.places = SourceAncestorPaths.of(piece.header().record(), spec);
         this.links = new HardLinkRestorer(state, target, firstNames, places);
         this.keepsFolders =
@@ -125,6 +136,8 @@ final class RestoreTreeWriter {
     PrivilegedFileCounts run(ManifestEntry top) throws IOException {
         queue.startWorkers();
         try (folders;
+                decoders;
+                writeback;
                 content) {
             try {
                 if (top.type() == ManifestEntry.Type.DIRECTORY) {

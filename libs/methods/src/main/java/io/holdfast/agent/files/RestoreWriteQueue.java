@@ -8,6 +8,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -24,6 +25,7 @@ final class RestoreWriteQueue {
     private static final int BATCHES_AHEAD = 4;
 
     private final SharedRestoreContext state;
+    private final IntSupplier workers;
     private final Supplier<FileContentWriter> writers;
     private final BlockingQueue<Batch> batches = new ArrayBlockingQueue<>(BATCHES_AHEAD);
     private final List<Thread> threads = new ArrayList<>();
@@ -47,15 +49,21 @@ final class RestoreWriteQueue {
         }
     }
 
-    /** @param writers makes a writer for the thread that asks */
-    RestoreWriteQueue(SharedRestoreContext state, Supplier<FileContentWriter> writers) {
+    /**
+     * @param workers how many threads to start, asked each time
+     * @param writers makes a writer for the thread that asks
+     */
+    RestoreWriteQueue(
+            SharedRestoreContext state, IntSupplier workers, Supplier<FileContentWriter> writers) {
+        this.workers = workers;
         this.state = state;
         this.writers = writers;
     }
 
     /** Starts the threads; may be called again after {@link #endWorkers}. */
     void startWorkers() {
-        for (int i = 0; i < Math.max(1, state.spec().workers()); i++) {
+        int count = Math.max(1, workers.getAsInt());
+        for (int i = 0; i < count; i++) {
             threads.add(
                     Thread.ofPlatform()
                             .name("restore-" + state.spec().job() + "-" + i)

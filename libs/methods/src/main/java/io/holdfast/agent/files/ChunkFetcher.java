@@ -1,0 +1,156 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.FrameDecoder;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Fetches chunks for one writer of a restore and hands them on in order. Those of a large file are decoded in parallel. Not thread-safe. */
+final class ChunkFetcher implements AutoCloseable {
+    /** A fetched chunk, which may not be decoded yet. */
+    interface Chunk {
+        /** Its plain bytes, the same array each time. */
+        byte[] plain() throws StoreException.Corrupt;
+    }
+
+    interface Sink {
+        void accept(Chunk chunk) throws IOException;
+    }
+
+    /** The decoders that the writers of one restore share. Their number bounds the chunks that wait in memory. Thread-safe. */
+    static final class SharedDecoders implements AutoCloseable {
+        private final Queue<FrameDecoder> free = new ConcurrentLinkedQueue<>();
+
+        SharedDecoders(int count) {
+            Stream.generate(FrameDecoder::new).limit(count).forEach(free::add);
+        }
+
+        @Override
+        public void close() {
+            free.forEach(FrameDecoder::close);
+        }
+    }
+
+    private final FrameSource storage;
+    private final Queue<FrameDecoder> shared;
+    private final FrameDecoder own = new FrameDecoder();
+    private final Deque<Decoding> decoding = new ArrayDeque<>();
+
+    ChunkFetcher(FrameSource storage, SharedDecoders shared) {
+        this.storage = storage;
+        this.shared = shared.free;
+    }
+
+    /** When the read fails, {@code sink} has had every chunk that came before the failure. */
+    void fetch(List<Reference> chunks, boolean inParallel, Sink sink) throws IOException {
+        Iterator<Reference> each = chunks.iterator();
+        try {
+            storage.read(
+                    chunks.stream().map(Reference::id).toList(),
+                    (_, frame) -> {
+                        FrameDecoder helper = inParallel ? awaitDecoder(sink) : null;
+                        if (helper == null) {
+                            sink.accept(new Undecoded(each.next(), frame));
+                        } else {
+                            decoding.add(new Decoding(helper, each.next(), frame));
+                        }
+                    });
+        } finally {
+            while (!decoding.isEmpty()) {
+                deliverOldest(sink);
+            }
+        }
+    }
+
+    /** Null when other writers have all of them; nothing of this one is being decoded then. */
+    private @Nullable FrameDecoder awaitDecoder(Sink sink) throws IOException {
+        FrameDecoder helper = shared.poll();
+        while (helper == null && !decoding.isEmpty()) {
+            deliverOldest(sink);
+            helper = shared.poll();
+        }
+        return helper;
+    }
+
+    /** After a failure of the sink, the later chunks are dropped. */
+    private void deliverOldest(Sink sink) throws IOException {
+        Decoding oldest = decoding.remove();
+        oldest.finish();
+        try {
+            sink.accept(oldest);
+        } catch (IOException | RuntimeException e) {
+            decoding.forEach(Decoding::finish);
+            decoding.clear();
+            throw e;
+        }
+    }
+
+    private final class Undecoded implements Chunk {
+        private final Reference reference;
+        private final byte[] frame;
+        private byte @Nullable [] plain;
+
+        Undecoded(Reference reference, byte[] frame) {
+            this.reference = reference;
+            this.frame = frame;
+        }
+
+        @Override
+        public byte[] plain() throws StoreException.Corrupt {
+            if (plain == null) {
+                plain = own.data(reference, frame);
+            }
+            return plain;
+        }
+    }
+
+    private final class Decoding implements Chunk {
+        private final FrameDecoder decoder;
+        private final CompletableFuture<byte[]> result = new CompletableFuture<>();
+
+        Decoding(FrameDecoder decoder, Reference reference, byte[] frame) {
+            this.decoder = decoder;
+            Thread.startVirtualThread(() -> {
+                try {
+                    result.complete(decoder.data(reference, frame));
+                } catch (Throwable e) {
+                    result.completeExceptionally(e);
+                }
+            });
+        }
+
+        /** Waits for the result, and gives the decoder back. */
+        void finish() {
+            var _ = result.exceptionally(_ -> new byte[0]).join();
+            shared.add(decoder);
+        }
+
+        @Override
+        public byte[] plain() throws StoreException.Corrupt {
+            try {
+                return result.join();
+            } catch (CompletionException e) {
+                if (e.getCause() instanceof StoreException.Corrupt corrupt) {
+                    throw corrupt;
+                }
+                throw e;
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        own.close();
+    }
+}

@@ -1,0 +1,46 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobThreadJoiner;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has the target's file system write to disk while a large restore goes on. Linux would keep gigabytes in memory for half a minute,
+ * and the final sync would wait for all of them with idle processors. Thread-safe.
+ */
+final class EarlyWriteback implements AutoCloseable {
+    private static final long EVERY_BYTES = 128L << 20;
+    private static final byte[] HERE = {'.'};
+
+    private long unsyncedBytes;
+    private @Nullable Thread syncing;
+
+    /** @param target descriptor of the restore's target, open until {@link #close} */
+    synchronized void wrote(int target, long bytes) {
+        unsyncedBytes += bytes;
+        if (unsyncedBytes >= EVERY_BYTES && (syncing == null || !syncing.isAlive())) {
+            unsyncedBytes = 0;
+            syncing = Thread.ofPlatform().daemon().name("writeback").start(() -> sync(target));
+        }
+    }
+
+    /** By a descriptor of its own: the kernel reports a failed write once to each, and the final sync must hear of it. */
+    private static void sync(int target) {
+        try {
+            int own = Posix.openat(target, HERE, Posix.O_DIRECTORY, 0);
+            try {
+                Posix.syncfs(own, HERE);
+            } finally {
+                Posix.close(own);
+            }
+        } catch (Posix.Failure e) {
+            // The final sync reports it.
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        if (syncing != null) {
+            JobThreadJoiner.join(syncing);
+        }
+    }
+}
