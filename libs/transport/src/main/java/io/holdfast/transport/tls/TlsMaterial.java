@@ -41,8 +41,11 @@ import org.slf4j.LoggerFactory;
  * presents the newest. Thread-safe.
  */
 public final class TlsMaterial {
-    private static final Logger log = LoggerFactory.getLogger(TlsMaterial.class);
-    private static final RefusalLogger COMPLAINTS = new RefusalLogger(log, System::nanoTime);
+    /** Loaded at the first line: a command that logs nothing then starts without the logging framework. */
+    private static final class Log {
+        static final Logger INFO = LoggerFactory.getLogger(TlsMaterial.class);
+        static final RefusalLogger REFUSALS = new RefusalLogger(INFO, System::nanoTime);
+    }
 
     /** For how long a client resumes a session. */
     static final int RESUME_SECONDS = 5;
@@ -174,7 +177,7 @@ public final class TlsMaterial {
         }
         chain = List.copyOf(renewed);
         renewals++;
-        log.info("The certificate of {} is renewed until {}", identity, next.notAfter());
+        Log.INFO.info("The certificate of {} is renewed until {}", identity, next.notAfter());
         return true;
     }
 
@@ -377,7 +380,7 @@ public final class TlsMaterial {
             try {
                 var _ = verifier.verify(peers, clock.instant());
             } catch (CertificateException e) {
-                COMPLAINTS.tell("Handshake refused: " + e.getMessage());
+                Log.REFUSALS.tell("Handshake refused: " + e.getMessage());
                 throw refusal.apply(e);
             }
         });
