@@ -66,8 +66,9 @@ class DedupDomainIT {
 
             cluster.restoresTo(old, digest, "old");
             assertThat(cluster.says(0, "ls", old.toString())).contains("d6");
+            // Content ids differ between domains, so the move begins a new version: docs/find.md.
             assertThat(cluster.says(0, "find", "file 7", "--client", CRIT, "--json"))
-                    .contains("\"backups\" : 4");
+                    .contains("\"backups\" : 3", "\"backups\" : 1", old.toString());
             for (UUID piece : List.of(old, moved)) {
                 Path target = cluster.folder.resolve("at-hr-" + piece);
                 JobView restore =
