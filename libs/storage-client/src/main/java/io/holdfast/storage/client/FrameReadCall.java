@@ -92,7 +92,7 @@ final class FrameReadCall implements AutoCloseable {
     private final class Callbacks extends ClientCall.Listener<List<byte[]>> {
         @Override
         public void onHeaders(Metadata headers) {
-            latency.answered(startNanos);
+            latency.answered(startNanos, System.nanoTime());
         }
 
         @Override

@@ -1,9 +1,8 @@
 package io.holdfast.storage.client;
 
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
 
-/** Estimates the round trip to a storage as the fastest answer so far. Thread-safe. */
+/** Estimates the round trip to a storage as the fastest of the recent answers. Thread-safe. */
 final class LinkLatency {
     /** Connections for frames on a long link: 16 MiB of default send buffers, enough for 1 Gbit/s at 100 ms. */
     static final int CONNECTIONS = 4;
@@ -11,19 +10,24 @@ final class LinkLatency {
     /** Below this round trip, one connection carries 2 Gbit/s. */
     private static final long LONG_NANOS = Duration.ofMillis(15).toNanos();
 
-    /** The first answers include connecting and class loading. */
-    private static final int LEAST_ANSWERS = 2;
+    /** After this time a slower answer replaces the fastest one: the route may have changed. */
+    private static final long RECENT_NANOS = Duration.ofSeconds(5).toNanos();
 
-    private final AtomicLong fastestNanos = new AtomicLong(Long.MAX_VALUE);
-    private final AtomicLong answers = new AtomicLong();
+    private long fastestNanos = Long.MAX_VALUE;
+    private long fastestAt;
+    private volatile boolean isLong;
 
-    /** Notes an answer to a request that was sent at this {@link System#nanoTime}. */
-    void answered(long sentNanos) {
-        fastestNanos.accumulateAndGet(System.nanoTime() - sentNanos, Math::min);
-        answers.incrementAndGet();
+    /** Notes an answer, by {@link System#nanoTime}. The first one decides nothing, because it includes connecting. */
+    synchronized void answered(long sentNanos, long nowNanos) {
+        boolean first = fastestNanos == Long.MAX_VALUE;
+        if (nowNanos - sentNanos <= fastestNanos || nowNanos - fastestAt > RECENT_NANOS) {
+            fastestNanos = nowNanos - sentNanos;
+            fastestAt = nowNanos;
+        }
+        isLong = !first && fastestNanos >= LONG_NANOS;
     }
 
     boolean isLong() {
-        return answers.get() >= LEAST_ANSWERS && fastestNanos.get() >= LONG_NANOS;
+        return isLong;
     }
 }

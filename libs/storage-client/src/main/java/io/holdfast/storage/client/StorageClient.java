@@ -433,7 +433,7 @@ public final class StorageClient implements StorageTarget {
                                     options.callTimeout().toNanos() * timeouts,
                                     TimeUnit.NANOSECONDS),
                             request);
-            latency.answered(sentNanos);
+            latency.answered(sentNanos, System.nanoTime());
             return reply;
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);

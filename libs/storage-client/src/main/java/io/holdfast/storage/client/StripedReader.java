@@ -19,6 +19,7 @@ final class StripedReader {
     /** A shorter read is not worth several calls. */
     private static final int LEAST_FRAMES = 8;
 
+    private static final int LARGE_FRAMES = 256;
     private static final long FIRST_PAUSE_MILLIS = 20;
     private static final long LONGEST_PAUSE_MILLIS = 1_000;
 
@@ -58,10 +59,11 @@ final class StripedReader {
         }
     }
 
-    /** One for each connection that no other read uses. */
+    /** One for each connection that no other read uses. A large read may outlast the others, so it takes nearly all. */
     private int stripesFor(List<ChunkId> ids) {
+        int least = ids.size() > LARGE_FRAMES ? LinkLatency.CONNECTIONS - 1 : 1;
         return latency.isLong() && ids.size() >= LEAST_FRAMES
-                ? Math.max(1, LinkLatency.CONNECTIONS - openCalls.get())
+                ? Math.max(least, LinkLatency.CONNECTIONS - openCalls.get())
                 : 1;
     }
 
