@@ -105,6 +105,7 @@ public final class AgentServer implements AgentMain.Program {
             out.println(
                     "holdfast agent " + agent.identity().id() + " listens on " + agent.endpoint());
             out.flush();
+            HeapTrimmer.start();
             makesWay.await();
         }
         Runtime.getRuntime().removeShutdownHook(stop);

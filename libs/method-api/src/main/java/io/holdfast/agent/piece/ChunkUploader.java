@@ -34,7 +34,7 @@ import java.util.function.Consumer;
  */
 final class ChunkUploader implements AutoCloseable {
     private static final int BATCH_CHUNKS = 1024;
-    private static final int BATCH_BYTES = 8 << 20;
+    private static final int BATCH_BYTES = 4 << 20;
     private static final int NODE_BATCH_BYTES = 2 << 20;
 
     private final Shared job;

@@ -1,0 +1,32 @@
+package io.holdfast.agent.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class HeapTrimmerTest {
+    private static final long MB = 1 << 20;
+
+    @Test
+    void collectsWhenTheHeapHasGrownByAQuarter() {
+        HeapTrimmer trimmer = new HeapTrimmer(100 * MB, 50 * MB);
+        assertThat(trimmer.isDue(124 * MB, 80 * MB)).isFalse();
+        assertThat(trimmer.isDue(125 * MB, 90 * MB)).isTrue();
+        trimmer.collected(200 * MB, 140 * MB);
+        assertThat(trimmer.isDue(240 * MB, 180 * MB)).isFalse();
+    }
+
+    @Test
+    void collectsOnceAfterEachJob() {
+        HeapTrimmer trimmer = new HeapTrimmer(60 * MB, 20 * MB);
+        for (int job = 0; job < 2; job++) {
+            for (int check = 1; check < 100; check++) {
+                assertThat(trimmer.isDue(60 * MB, (21 + check % 7) * MB)).isFalse();
+            }
+            assertThat(trimmer.isDue(60 * MB, 10 * MB)).isFalse();
+            assertThat(IntStream.range(1, 1000).filter(_ -> trimmer.isDue(60 * MB, 10 * MB)))
+                    .containsExactly(HeapTrimmer.IDLE_CHECKS);
+        }
+    }
+}
