@@ -322,13 +322,15 @@ final class SiteLossDrill {
     private void loseTheSite()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(4, "Lose the local site, at a bad moment");
+        // Before the pause: on a large tree this takes minutes, and a node exits after a pause of
+        // one.
+        screen.phase("another day's work on the critical client");
+        screen.fact(TreeMutator.summary(new TreeMutator(critical(), "day-2", 102).apply(150)));
+        unprotectedDigest = jobs.digest("checksum its files", critical());
         screen.phase("pause DR (SIGSTOP)");
         List<String> dr = topology.drProcesses();
         screen.command("kill -STOP " + pids(dr));
         processes.pause(dr);
-        screen.phase("another day's work on the critical client");
-        screen.fact(TreeMutator.summary(new TreeMutator(critical(), "day-2", 102).apply(150)));
-        unprotectedDigest = jobs.digest("checksum its files", critical());
         // No change that DR lacks can be older than the first command that it cannot hear of.
         long oldestChangeNanos = System.nanoTime();
         JobView alone =
