@@ -420,7 +420,9 @@ public final class CliDriver {
     private String run(String... args) throws CommandFailed {
         Result said = say(args);
         if (!ANSWERED.contains(said.exit())) {
-            throw new CommandFailed(line(args), said.exit(), said.err());
+            // A failed job gives its reason in the result.
+            throw new CommandFailed(
+                    line(args), said.exit(), said.err().isBlank() ? said.out() : said.err());
         }
         return said.out();
     }

@@ -219,6 +219,10 @@ final class SmallCluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         processes.close();
+        if (Boolean.getBoolean("holdfast.keep")) {
+            System.out.println("kept: " + folder);
+            return;
+        }
         try {
             deleteTree(folder);
         } catch (InterruptedException e) {
