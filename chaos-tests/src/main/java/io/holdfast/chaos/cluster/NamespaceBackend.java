@@ -185,6 +185,11 @@ public final class NamespaceBackend implements ClusterBackend {
         network.delay(left, right, oneWay);
     }
 
+    /** As {@link VirtualNetwork#limitRate}. */
+    public void limitRate(String machine, int megabitsPerSecond) throws IOException {
+        network.limitRate(machine, megabitsPerSecond);
+    }
+
     @Override
     public long heal() throws IOException {
         return network.heal();
