@@ -9,7 +9,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -184,8 +183,8 @@ public final class VirtualNetwork implements AutoCloseable {
 
     /** Limits what a machine receives, behind a queue of 50 ms. {@link #heal} leaves the limit in place. */
     public synchronized void limitRate(String machine, int megabitsPerSecond) throws IOException {
-        String tbf = "tc qdisc replace dev %s root tbf rate %dmbit burst 512kb latency 50ms";
-        hub(String.format(Locale.ROOT, tbf, cable(machine).port(), megabitsPerSecond).split(" "));
+        String tbf = " root tbf rate " + megabitsPerSecond + "mbit burst 512kb latency 50ms";
+        hub(("tc qdisc replace dev " + cable(machine).port() + tbf).split(" ", -1));
     }
 
     private List<NetworkDelays.End> ends(Collection<String> machines) {
