@@ -8,14 +8,14 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The typed view of a resource of type {@code domain-key}: a dedup domain's passphrase-protected keys. Servers store them but never
+ * The typed view of a resource of type {@code DOMAIN_KEY}: a dedup domain's passphrase-protected keys. Servers store them but never
  * decrypt them.
  *
  * @param name unique among domain keys
  * @param domain identity of the dedup domain
  * @param keyEpoch which key of the domain this is, from 1
  * @param slots sealed secrets by name: {@code recovery}, the recovery key under the passphrase, and {@code
- *     secret}, what the domain's clients share, for the recovery key ({@code FORMAT.md}); the arrays are not
+ *     secret}, what the domain's clients share, for the recovery key ({@code standard/KEYS.md}); the arrays are not
  *     copied and must not be changed
  */
 public record DomainKeyResource(

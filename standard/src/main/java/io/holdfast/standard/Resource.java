@@ -105,7 +105,7 @@ public record Resource(
         /** Certificates that nobody accepts any more. */
         REVOCATION;
 
-        /** The word in files and on screens: {@code domain-key}. */
+        /** The word in commands and the API: {@code domain-key}. The cluster state stores {@link #name()} instead. */
         public String word() {
             return name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
         }

@@ -37,7 +37,8 @@ import javax.crypto.spec.SecretKeySpec;
  * 4       1      version, 2
  * 5       1      holder: 1 a P-256 key, 2 a passphrase
  * 6       1      content: 1 domain secret, 2 client secret, 3 content key of a piece's root,
- *                4 private recovery key (PKCS #8), 5 the cluster's private key (PKCS #8), 70 secret of an alert, 85 of single sign-on
+ *                4 recovery key (u8 n, n bytes X.509 public key, PKCS #8 private key),
+ *                5 the cluster's private key (PKCS #8), 70 secret of an alert, 85 of single sign-on
  * 7       1      reserved, 0
  * 8       32     subject: the domain's or client's UUID and 16 zeros; the id of the PIECE frame
  *                a P-256 key:
@@ -95,7 +96,7 @@ public final class KeySlot {
         ALERT_SECRET(70),
         /** What opens an account of single sign-on, or the secret that its provider wants. */
         SIGN_ON_SECRET(85),
-        /** The private half of the cluster's recovery key. */
+        /** Both halves of a dedup domain's recovery key. */
         RECOVERY_KEY(4),
         /** The private key that signs the MBR. */
         CLUSTER_KEY(5);

@@ -38,9 +38,12 @@ import javax.crypto.spec.SecretKeySpec;
  * cluster's key, so a store's disk alone tells nothing of it, and cannot change it. Big-endian:
  *
  * <pre>
- * 4 bytes "HFR1"   32 bytes salt   AES-256-GCM with nonce 0 under HMAC-SHA-256(cluster's private key, these 36 bytes) of:
+ * 4 bytes "HFR1"   32 bytes salt   AES-256-GCM with nonce 0 under HMAC-SHA-256(S, these 36 bytes) of:
  * u64 written   u64 promise   u64 u64 lineage   u64 term   u64 index   u16 n, n bytes node   u16 n, n bytes settings   the state
  * </pre>
+ *
+ * <p>S is the scalar of the cluster's private key, signed and in the fewest bytes: 33 for about half of all clusters. There is no
+ * associated data. {@code written} is in milliseconds, and the texts are in modified UTF-8. See {@code standard/KEYS.md}.
  *
  * @param node that wrote it
  * @param written when, by that node's clock; whole milliseconds
