@@ -9,12 +9,14 @@ import io.holdfast.storage.client.StorageSession;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -24,12 +26,18 @@ import org.slf4j.LoggerFactory;
 public final class RemoteStorage implements JobStorage {
     private static final Logger log = LoggerFactory.getLogger(RemoteStorage.class);
 
+    /** Below the shortest time after which a storage may end an unused session. */
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(3);
+
     private final StorageTarget client;
     private final StorageSession session;
     private final Object opening = new Object();
     private StorageClient.@org.jspecify.annotations.Nullable PutStream stream;
     private final AtomicLong lastSequence = new AtomicLong();
     private final Map<Long, Integer> unacknowledged = new TreeMap<>();
+    private final AtomicInteger openReads = new AtomicInteger();
+    private final Thread keepAlive =
+            Thread.ofVirtual().name("session-keep-alive").unstarted(this::keepAlive);
     private long durableBytes;
     private long durableFrames;
     private long acknowledged;
@@ -43,7 +51,26 @@ public final class RemoteStorage implements JobStorage {
     public static RemoteStorage open(
             StorageTarget client, UUID job, String identifier, Purpose purpose, Ticket ticket)
             throws RemoteException {
-        return new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
+        RemoteStorage storage =
+                new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
+        storage.keepAlive.start();
+        return storage;
+    }
+
+    /** A job can go for hours without a call: it compares files, or its dump waits for a lock. */
+    private void keepAlive() {
+        while (true) {
+            try {
+                Thread.sleep(KEEP_ALIVE);
+                if (openReads.get() == 0) {
+                    client.keepAlive(session);
+                }
+            } catch (InterruptedException e) {
+                return;
+            } catch (RemoteException | RuntimeException e) {
+                log.debug("session {} was not kept alive: {}", session.id(), e.toString());
+            }
+        }
     }
 
     @Override
@@ -159,7 +186,12 @@ public final class RemoteStorage implements JobStorage {
 
     @Override
     public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
-        client.read(session, ids, sink);
+        openReads.incrementAndGet();
+        try {
+            client.readIndependent(session, ids, sink);
+        } finally {
+            openReads.decrementAndGet();
+        }
     }
 
     @Override
@@ -169,6 +201,7 @@ public final class RemoteStorage implements JobStorage {
 
     @Override
     public void close() {
+        keepAlive.interrupt();
         synchronized (opening) {
             if (stream != null) {
                 stream.close();

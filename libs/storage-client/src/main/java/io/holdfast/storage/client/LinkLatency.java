@@ -4,8 +4,8 @@ import java.time.Duration;
 
 /** Estimates the round trip to a storage as the fastest of the recent answers. Thread-safe. */
 final class LinkLatency {
-    /** Connections for frames on a long link: 16 MiB of default send buffers, enough for 1 Gbit/s at 100 ms. */
-    static final int CONNECTIONS = 4;
+    /** Connections for frames on a long link: 12 MiB of default send buffers. A fourth gained nothing in ops/bench/link. */
+    static final int CONNECTIONS = 3;
 
     /** Below this round trip, one connection carries 2 Gbit/s. */
     private static final long LONG_NANOS = Duration.ofMillis(15).toNanos();

@@ -239,21 +239,38 @@ public final class PoolClient implements StorageTarget {
         new ParallelPoolReader(pool(session), this::member).run(all, sink);
     }
 
+    @Override
+    public void keepAlive(StorageSession session) throws RemoteException {
+        PoolSession pool = sessions.get(session);
+        if (pool != null) {
+            atEach(pool.present(), node -> member(node).keepAlive(pool.at(node)));
+        }
+    }
+
     /** A member that does not hear this ends the session itself, once it has been idle for long. */
     @Override
     public void closeSession(StorageSession session) throws RemoteException {
         PoolSession pool = sessions.remove(session);
         if (pool != null) {
-            var _ =
-                    PoolResponses.of(
-                                    pool.opened(),
-                                    Duration.ofSeconds(2),
-                                    node -> {
-                                        member(node).closeSession(pool.at(node));
-                                        return node;
-                                    })
-                            .requireOne();
+            atEach(pool.opened(), node -> member(node).closeSession(pool.at(node)));
         }
+    }
+
+    private interface Notice {
+        void send(String node) throws RemoteException;
+    }
+
+    /** Waits briefly, and fails only when no member has answered. */
+    private static void atEach(Collection<String> nodes, Notice notice) throws RemoteException {
+        var _ =
+                PoolResponses.of(
+                                nodes,
+                                Duration.ofSeconds(2),
+                                node -> {
+                                    notice.send(node);
+                                    return node;
+                                })
+                        .requireOne();
     }
 
     /** Has it proved anew, by the members that answer now. */

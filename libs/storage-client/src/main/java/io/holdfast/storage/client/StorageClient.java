@@ -1,5 +1,6 @@
 package io.holdfast.storage.client;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -22,6 +23,7 @@ import io.holdfast.agent.proto.v1.PieceReply;
 import io.holdfast.agent.proto.v1.PieceRequest;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
+import io.holdfast.agent.proto.v1.ReadRequest;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.StoreStatusReply;
@@ -40,7 +42,6 @@ import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
@@ -273,8 +274,8 @@ public final class StorageClient implements StorageTarget {
     }
 
     /**
-     * Reads frames and hands them to {@code sink} in the order of {@code ids}, in this thread. A few frames are
-     * prefetched. While the storage has no stream free, it waits for up to the stall timeout.
+     * Reads frames and hands them to {@code sink} in the order of {@code ids}, in this thread. Ids are pulled up to some
+     * hundreds ahead, so {@code ids} may be lazy. While the storage has no stream free, it waits for up to the stall timeout.
      *
      * @throws RemoteException NOT_FOUND or CORRUPT name the frame; those before it have been handed on
      * @throws IOException what the sink threw
@@ -282,24 +283,50 @@ public final class StorageClient implements StorageTarget {
     @Override
     public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
             throws IOException {
-        List<ChunkId> all = new ArrayList<>();
-        ids.forEach(all::add);
-        reader.read(
-                all,
-                (connection, some) ->
-                        new FrameReadCall(
-                                channel.newCall(ParsedReadReply.METHOD, on(connection)),
-                                contexts,
-                                session,
-                                options.stallTimeout().toNanos(),
-                                some,
-                                latency),
-                sink);
+        for (List<ChunkId> some : Iterables.partition(ids, FrameReadCall.ASKED)) {
+            reader.readInOrder(some, readCalls(session), sink);
+        }
+    }
+
+    @Override
+    public void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink)
+            throws IOException {
+        reader.read(ids, readCalls(session), sink);
+    }
+
+    private StripedReader.Calls readCalls(StorageSession session) {
+        return (connection, some) ->
+                new FrameReadCall(
+                        channel.newCall(ParsedReadReply.METHOD, on(connection)),
+                        contexts,
+                        session,
+                        options.stallTimeout().toNanos(),
+                        some,
+                        latency);
     }
 
     @Override
     public int readsToFillLink() {
         return latency.isLong() ? LinkLatency.CONNECTIONS : 1;
+    }
+
+    /** A read of no frames, which every release of the storage takes in a session of any purpose. */
+    @Override
+    public void keepAlive(StorageSession session) throws RemoteException {
+        try {
+            var _ =
+                    ClientCalls.blockingServerStreamingCall(
+                                    channel,
+                                    ParsedReadReply.METHOD,
+                                    CallOptions.DEFAULT.withDeadlineAfter(options.callTimeout()),
+                                    ReadRequest.newBuilder()
+                                            .setContext(contexts.get())
+                                            .setSession(WireCodec.bytes(session.id()))
+                                            .build())
+                            .hasNext();
+        } catch (StatusRuntimeException e) {
+            throw RpcErrors.of(e);
+        }
     }
 
     private static CallOptions on(int connection) {

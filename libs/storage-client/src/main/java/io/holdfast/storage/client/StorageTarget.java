@@ -48,6 +48,15 @@ public interface StorageTarget {
     /** Reads frames and hands them to {@code sink} in the order of {@code ids}, in this thread. */
     void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink) throws IOException;
 
+    /**
+     * The same for frames whose parents the session has read already. The storage may then serve them in any order, which lets
+     * them fill a long link.
+     */
+    default void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink)
+            throws IOException {
+        read(session, ids, sink);
+    }
+
     /** Reads one frame. */
     default byte[] read(StorageSession session, ChunkId id) throws RemoteException {
         byte[][] result = new byte[1][];
@@ -60,6 +69,9 @@ public interface StorageTarget {
         }
         return result[0];
     }
+
+    /** Uses a session, so that it does not expire. */
+    default void keepAlive(StorageSession session) throws RemoteException {}
 
     /** Ends a session; harmless when it has ended. */
     void closeSession(StorageSession session) throws RemoteException;

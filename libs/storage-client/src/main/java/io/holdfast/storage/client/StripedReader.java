@@ -39,6 +39,16 @@ final class StripedReader {
 
     /** Hands the frames to {@code sink} in the order of {@code ids}. */
     void read(List<ChunkId> ids, Calls open, FrameSink sink) throws IOException {
+        read(ids, stripesFor(ids), open, sink);
+    }
+
+    /** The same with one call, so that the storage sees a parent before its children. */
+    void readInOrder(List<ChunkId> ids, Calls open, FrameSink sink) throws IOException {
+        read(ids, 1, open, sink);
+    }
+
+    private void read(List<ChunkId> ids, int stripes, Calls open, FrameSink sink)
+            throws IOException {
         AtomicInteger done = new AtomicInteger();
         FrameSink counting =
                 (id, frame) -> {
@@ -49,7 +59,7 @@ final class StripedReader {
         while (done.get() < ids.size()) {
             List<ChunkId> rest = ids.subList(done.get(), ids.size());
             try {
-                readStripes(rest, waited == 0 ? stripesFor(rest) : 1, open, counting);
+                readStripes(rest, waited == 0 ? stripes : 1, open, counting);
             } catch (FrameReadCall.Busy busy) {
                 if (waited >= patience.toMillis()) {
                     throw busy.refusal;
@@ -59,9 +69,9 @@ final class StripedReader {
         }
     }
 
-    /** One for each connection that no other read uses. A large read may outlast the others, so it takes nearly all. */
+    /** One for each connection that no other read uses. A large read may outlast the others, so it takes all. */
     private int stripesFor(List<ChunkId> ids) {
-        int least = ids.size() > LARGE_FRAMES ? LinkLatency.CONNECTIONS - 1 : 1;
+        int least = ids.size() > LARGE_FRAMES ? LinkLatency.CONNECTIONS : 1;
         return latency.isLong() && ids.size() >= LEAST_FRAMES
                 ? Math.max(least, LinkLatency.CONNECTIONS - openCalls.get())
                 : 1;

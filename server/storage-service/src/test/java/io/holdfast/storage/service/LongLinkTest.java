@@ -19,6 +19,7 @@ import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import io.holdfast.storage.client.FrameSink;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -41,6 +42,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -142,18 +144,40 @@ class LongLinkTest {
         start(8);
         upload(IntStream.range(0, 8).mapToObj(seed -> TestFrames.data(seed, 1_100_000)).toList());
         assertThat(store.inventory()).hasSize(8);
-        assertThat(connections).contains(1).isSubsetOf(0, 1, 2, 3, 4);
+        assertThat(connections).contains(1).isSubsetOf(0, 1, 2, 3);
     }
 
     @Test
-    void aReadUsesFourConnectionsAndKeepsItsOrder() throws Exception {
+    void aReadUsesThreeConnectionsAndKeepsItsOrder() throws Exception {
         start(8);
         upload(frames);
         connections.clear();
         List<byte[]> read = new ArrayList<>();
-        client.read(session, ids, (_, frame) -> read.add(frame));
+        client.readIndependent(session, ids, (_, frame) -> read.add(frame));
         assertThat(read).containsExactlyElementsOf(frames);
-        assertThat(connections).containsExactlyInAnyOrder(1, 2, 3, 4);
+        assertThat(connections).containsExactlyInAnyOrder(1, 2, 3);
+    }
+
+    /** A client may read a frame only after its parent, and several calls overtake each other. */
+    @Test
+    void anOrdinaryReadIsOneCall() throws Exception {
+        start(8);
+        upload(frames);
+        connections.clear();
+        client.read(session, ids, (_, _) -> {});
+        assertThat(connections).hasSize(1);
+    }
+
+    @Test
+    void aReadTakesLazyIdsAsItGoes() throws Exception {
+        start(8);
+        upload(frames);
+        Iterable<ChunkId> endless = () -> Stream.generate(ids::getFirst).iterator();
+        FrameSink firstOnly =
+                (_, _) -> {
+                    throw new IOException("enough");
+                };
+        assertThatThrownBy(() -> client.read(session, endless, firstOnly)).hasMessage("enough");
     }
 
     @Test
@@ -161,7 +185,7 @@ class LongLinkTest {
         start(8);
         upload(frames.stream().filter(frame -> !TestFrames.id(frame).equals(ids.get(13))).toList());
         List<ChunkId> read = new ArrayList<>();
-        assertThatThrownBy(() -> client.read(session, ids, (id, _) -> read.add(id)))
+        assertThatThrownBy(() -> client.readIndependent(session, ids, (id, _) -> read.add(id)))
                 .isInstanceOfSatisfying(
                         RemoteException.Refused.class,
                         e -> assertThat(e.code()).isEqualTo(ErrorDetail.Code.NOT_FOUND));
@@ -175,7 +199,7 @@ class LongLinkTest {
         // More than one request names, so that the first stream stays open.
         List<ChunkId> many = IntStream.range(0, 2_400).mapToObj(i -> ids.get(i % 2)).toList();
         List<ChunkId> read = new ArrayList<>();
-        client.read(session, many, (id, _) -> read.add(id));
+        client.readIndependent(session, many, (id, _) -> read.add(id));
         assertThat(read).isEqualTo(many);
     }
 }

@@ -699,6 +699,20 @@ abstract class StorageContract {
     }
 
     @Test
+    void aSessionThatIsKeptAliveDoesNotExpire() throws Exception {
+        StorageClient client = agent();
+        StorageSession session = backup(client);
+        for (int i = 0; i < 3; i++) {
+            nanos.addAndGet(Duration.ofMinutes(4).toNanos());
+            client.keepAlive(session);
+            service.expireSessions();
+            assertThat(service.openSessions()).isEqualTo(1);
+        }
+        client.closeSession(session);
+        refused(() -> client.keepAlive(session), ErrorDetail.Code.NOT_FOUND);
+    }
+
+    @Test
     void sessionInUseDoesNotExpireAndStreamsAreBounded() throws Exception {
         StorageClient client = agent();
         StorageSession session = backup(client);
