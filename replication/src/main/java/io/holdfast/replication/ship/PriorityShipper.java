@@ -45,6 +45,9 @@ final class PriorityShipper {
     private static final int OFFERED_AT_ONCE = 1_024;
     private static final int TURNS_A_LOOK = 10;
 
+    /** The link drains before and after a turn. On a long link, a turn lasts this many times as long, so that it is rarely idle. */
+    private static final int DRAINS_A_TURN = 20;
+
     /** The way to the peer. */
     interface PeerLink {
         /** Waits until all that was sent is durable there. */
@@ -185,9 +188,10 @@ final class PriorityShipper {
             turnAt = lookAt;
             return false;
         }
+        long asked = nanos.getAsLong();
         line.settle();
         long began = nanos.getAsLong();
-        long end = began + turnNanos;
+        long end = began + Math.clamp(DRAINS_A_TURN * (began - asked), turnNanos, lookNanos);
         try {
             do {
                 step(next.get(), line, end);
