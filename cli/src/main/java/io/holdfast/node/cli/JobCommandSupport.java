@@ -119,9 +119,9 @@ final class JobCommandSupport {
         return job;
     }
 
-    /** Waits before the next question: a tenth of the time so far, so that a short job is seen to end at once. */
+    /** Waits before the next question: a twentieth of the time so far, so that a short job is seen to end at once. */
     static void pause(long beganNanos) throws InterruptedException {
-        Thread.sleep(Math.clamp((System.nanoTime() - beganNanos) / 10_000_000, 60, 400));
+        Thread.sleep(Math.clamp((System.nanoTime() - beganNanos) / 20_000_000, 30, 400));
     }
 
     /** What is said when the command is ended from outside, as by Ctrl-C, while it watches a job. */

@@ -52,6 +52,8 @@ public final class Frame {
     /** Most bytes of a whole frame. */
     public static final int MAX_BYTES = FIXED_BYTES + ChunkId.BYTES * MAX_CHILDREN + MAX_BODY_BYTES;
 
+    private static final MessageDigest SHA256 = newSha256();
+
     private Frame() {}
 
     /** The name of the frame that fills an array: the SHA-256 of its bytes, whatever they are. */
@@ -66,7 +68,16 @@ public final class Frame {
         return ChunkId.of(sha256.digest());
     }
 
+    /** A clone: looking the algorithm up takes longer than hashing a small file. */
     static MessageDigest sha256() {
+        try {
+            return (MessageDigest) SHA256.clone();
+        } catch (CloneNotSupportedException e) {
+            return newSha256();
+        }
+    }
+
+    private static MessageDigest newSha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

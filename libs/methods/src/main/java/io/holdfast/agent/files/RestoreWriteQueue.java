@@ -19,10 +19,13 @@ final class RestoreWriteQueue {
     private static final int BATCH_CHUNKS = 256;
     private static final long BATCH_BYTES = 16L << 20;
 
-    /** Attributes and holes of the files of a batch; without any, a file has one. */
-    private static final int BATCH_KILOBYTES = 1024;
+    /**
+     * Memory of the files of a batch; without attributes and holes, a file takes one. A batch of tiny files thus holds whole folders,
+     * and the workers do not wait for the kernel's lock of the same one.
+     */
+    private static final int BATCH_KILOBYTES = 2048;
 
-    private static final int BATCHES_AHEAD = 4;
+    private static final int BATCHES_AHEAD = 2;
 
     private final SharedRestoreContext state;
     private final IntSupplier workers;
@@ -84,7 +87,8 @@ final class RestoreWriteQueue {
 
     /** Adds a file to the next batch. */
     void gather(FileToRestore file) {
-        int chunks = file.entry().content().size();
+        boolean isBundled = file.entry().offset() > 0;
+        int chunks = isBundled ? 0 : file.entry().content().size();
         if (!gathered.isEmpty()
                 && (gatheredChunks + chunks > BATCH_CHUNKS
                         || gatheredBytes + file.entry().dataBytes() > BATCH_BYTES
@@ -95,8 +99,8 @@ final class RestoreWriteQueue {
         gatheredChunks += chunks;
         gatheredBytes += file.entry().dataBytes();
         gatheredKilobytes += RestoreJob.kilobytes(file.entry());
-        if (!state.hasWritten() || gathered.size() >= BATCH_CHUNKS) {
-            hand(); // the first bytes soon; many empty files not too many
+        if (!state.hasWritten()) {
+            hand(); // the first bytes soon
         }
     }
 
