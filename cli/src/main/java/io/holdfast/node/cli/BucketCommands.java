@@ -312,7 +312,7 @@ final class BucketCommands {
                                             .map(at ->
                                                     "Its copy of the cluster state is from "
                                                             + time(at)
-                                                            + ". Start its node; or, where that is lost: holdfast recover --mbr MBR --store "
+                                                            + ". Start its node; or, where that is lost: holdfast recover --store "
                                                             + folder)
                                             .orElse(
                                                     "It has no copy of the cluster state, so it serves only a cluster that still runs.")));

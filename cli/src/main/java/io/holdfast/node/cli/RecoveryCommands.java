@@ -4,9 +4,12 @@ import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.TextFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -14,6 +17,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -63,10 +67,10 @@ final class RecoveryCommands {
     static final class MbrOptions {
         @Option(
                 names = "--mbr",
-                required = true,
                 paramLabel = "FILE",
-                description = "A copy of mbr.json, of any node; it may be old.")
-        private Path file = Path.of("");
+                description =
+                        "A copy of mbr.json, of any node; it may be old. Default: the one in the store.")
+        private @Nullable Path file;
 
         @Option(
                 names = "--passphrase-file",
@@ -79,19 +83,44 @@ final class RecoveryCommands {
             if (store != null) {
                 LegacyStoreDetector.refuse(store);
             }
-            UnlockedMbr.requireKeys(file);
+            Path from;
+            String text;
+            if (file != null) {
+                UnlockedMbr.requireKeys(file);
+                from = file;
+                text = TextFiles.decode(Files.readAllBytes(file));
+            } else if (store != null) {
+                from = StoreKeysFile.copies(store).getFirst();
+                text = inStore(store);
+            } else {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "Missing --mbr FILE or --store DIR.",
+                        "Name a copy of any node's mbr.json, or a store, which carries one.");
+            }
             char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
                 return UnlockedMbr.open(
-                        file, passphrase, InstantSource.system(), new SecureRandom());
+                        text, from, passphrase, InstantSource.system(), new SecureRandom());
             } catch (WrongPassphrase e) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "The passphrase does not open the keys in " + file + "; nothing was done.",
+                        "The passphrase does not open the keys in " + from + "; nothing was done.",
                         "Use the passphrase that init was given.");
             } finally {
                 Arrays.fill(passphrase, '\0');
             }
+        }
+
+        private static String inStore(Path store) {
+            StringJoiner why = new StringJoiner(" ").add("The store " + store + " carries no MBR.");
+            return StoreKeysFile.read(store, why::add)
+                    .map(StoreKeysFile::mbr)
+                    .orElseThrow(() ->
+                            new CliException(
+                                    ExitCode.USAGE,
+                                    why.toString(),
+                                    "Add --mbr FILE, a copy of any node's mbr.json."));
         }
     }
 
@@ -108,7 +137,7 @@ final class RecoveryCommands {
             footer = {
                 "",
                 "Example: holdfast recover --mbr /mnt/usb/mbr.json",
-                "         holdfast recover --mbr /mnt/usb/mbr.json --store /mnt/old/store"
+                "         holdfast recover --store /mnt/old/store"
             })
     static final class Recover extends Offline {
         @Mixin private MbrOptions safe = new MbrOptions();

@@ -11,6 +11,7 @@ import io.holdfast.node.cli.ExitCode;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.site.LogTailFile;
 import io.holdfast.node.state.StateQueries;
@@ -32,6 +33,7 @@ import java.nio.file.StandardOpenOption;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -238,6 +240,28 @@ class NodeRecoveryTest {
             failing.close();
             assertThat(failing.facts()).hasSize(1);
             assertThat(StateBackupFile.read(cluster.store, key, _ -> {})).isPresent();
+        }
+    }
+
+    @Test
+    void aStoreGainsItsKeysAndMendsACopyOfThem() throws Exception {
+        try (StoredCluster cluster = new StoredCluster(folder)) {
+            List<Path> copies = StoreKeysFile.copies(cluster.store);
+            cluster.copier().close();
+            String whole = Files.readString(copies.getFirst());
+            assertThat(StoreKeysFile.read(cluster.store, _ -> {}).orElseThrow().recoveryKeys())
+                    .hasSize(1);
+
+            Files.writeString(copies.getFirst(), whole.replace("acme", "acne"));
+            List<String> unread = new ArrayList<>();
+            assertThat(StoreKeysFile.read(cluster.store, unread::add).orElseThrow().mbr())
+                    .isEqualTo(Files.readString(cluster.node.mbr()));
+            assertThat(unread).singleElement().asString().contains("it is damaged");
+
+            // The cluster state in the store is up to date, as in a store of release 0.2.
+            Files.delete(copies.getLast());
+            cluster.copier().close();
+            assertThat(copies).allSatisfy(copy -> assertThat(copy).hasContent(whole));
         }
     }
 

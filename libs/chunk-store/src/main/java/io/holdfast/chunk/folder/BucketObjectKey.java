@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -13,6 +14,7 @@ import java.util.regex.Pattern;
  * packs/0000000007-0000000012-1f3a9c04.pack     bytes of pack 7, from round 12
  * packs/0000000007-0000000012-1f3a9c04.map      where these belong, and the pack's index
  * record/0000000000-0000000012-1f3a9c04.record  a copy of the file RECORD
+ * keys/0000000000-0000000012-1f3a9c04.keys      a copy of the file KEYS
  * </pre>
  */
 record BucketObjectKey(Kind kind, int pack, long round, String owner) {
@@ -23,7 +25,11 @@ record BucketObjectKey(Kind kind, int pack, long round, String owner) {
     enum Kind {
         PACK("packs/"),
         MAP("packs/"),
-        RECORD("record/");
+        RECORD("record/"),
+        KEYS("keys/");
+
+        /** Copies of the file with the same name in the store's folder. */
+        static final List<Kind> FILES = List.of(KEYS, RECORD);
 
         final String folder;
 

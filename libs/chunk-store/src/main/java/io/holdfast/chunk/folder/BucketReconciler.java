@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Compares a bucket listing with the store's maps, to find lost objects and delete obsolete ones. An object is deleted only when
@@ -23,16 +24,17 @@ final class BucketReconciler {
 
     private final Bucket bucket;
     private final BucketPackBackend home;
-    private final ObjectVersion record;
+    private final Function<Kind, ObjectVersion> newestCopy;
     private final BitSet hasData = new BitSet();
     private final BitSet hasMap = new BitSet();
     private final List<Replaced> replaced = new ArrayList<>();
 
-    /** @param record the newest copy of the cluster state */
-    BucketReconciler(Bucket bucket, BucketPackBackend home, ObjectVersion record) {
+    /** @param newestCopy of each of {@link Kind#FILES} */
+    BucketReconciler(
+            Bucket bucket, BucketPackBackend home, Function<Kind, ObjectVersion> newestCopy) {
         this.bucket = bucket;
         this.home = home;
-        this.record = record;
+        this.newestCopy = newestCopy;
     }
 
     void run() throws IOException {
@@ -51,7 +53,9 @@ final class BucketReconciler {
                 delete(old.item());
             }
         }
-        deleteOldRecords();
+        for (Kind kind : Kind.FILES) {
+            deleteOldCopies(kind, newestCopy.apply(kind));
+        }
         deleteOldClaims();
     }
 
@@ -88,11 +92,11 @@ final class BucketReconciler {
         }
     }
 
-    private void deleteOldRecords() throws IOException {
-        List<Item> copies = list(Kind.RECORD.folder);
-        if (copies.stream().anyMatch(record::is)) {
+    private void deleteOldCopies(Kind kind, ObjectVersion newest) throws IOException {
+        List<Item> copies = list(kind.folder);
+        if (copies.stream().anyMatch(newest::is)) {
             for (Item copy : copies) {
-                if (BucketObjectKey.parse(copy.key()).filter(record::follows).isPresent()) {
+                if (BucketObjectKey.parse(copy.key()).filter(newest::follows).isPresent()) {
                     delete(copy);
                 }
             }

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Rebuilds a store's folder from its bucket: each pack's index, map and header, and the copy of the cluster state. The chunks stay where
+ * Rebuilds a store's folder from its bucket: each pack's index, map and header, and the copies of the cluster state and the keys. The chunks stay where
  * they are, and nothing is written to the bucket. The folder can be read as any store's; when a server opens it, it takes the bucket
  * over.
  *
@@ -128,8 +128,13 @@ public final class BucketRecovery {
     private Result run(BucketSettings settings) throws IOException, InterruptedException {
         Optional<byte[]> owner = BucketPrefixClaim.find(bucket);
         List<Found> records = list(Kind.RECORD);
+        List<Found> keyFiles = list(Kind.KEYS);
         Map<Integer, List<Found>> packs = new TreeMap<>();
-        long round = records.stream().mapToLong(found -> found.name().round()).max().orElse(0);
+        long round =
+                Stream.concat(records.stream(), keyFiles.stream())
+                        .mapToLong(found -> found.name().round())
+                        .max()
+                        .orElse(0);
         for (Found found : list(Kind.PACK)) {
             packs.computeIfAbsent(found.name().pack(), _ -> new ArrayList<>()).add(found);
             round = Math.max(round, found.name().round());
@@ -142,7 +147,8 @@ public final class BucketRecovery {
                             + ". Check the prefix: a store has the objects OWNER and packs/... below it.");
         }
         begin();
-        Optional<Instant> record = record(records);
+        Optional<Instant> record = fetchNewest(records);
+        var _ = fetchNewest(keyFiles);
         List<Fetched> fetched = fetch(packs);
         List<Fetched> whole = fetched.stream().filter(one -> one.bytes() > 0).toList();
         BucketPrefixClaim.successor(owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
@@ -203,7 +209,7 @@ public final class BucketRecovery {
                 kind.folder,
                 item ->
                         BucketObjectKey.parse(item.key())
-                                .filter(name -> name.pack() > 0 || name.kind() == Kind.RECORD)
+                                .filter(name -> name.pack() > 0 || Kind.FILES.contains(name.kind()))
                                 .filter(_ -> !item.written().isAfter(asOf))
                                 .ifPresent(name ->
                                         keys.computeIfAbsent(name, _ -> new ArrayList<>(1))
@@ -219,13 +225,14 @@ public final class BucketRecovery {
         return listed.reversed().stream().sorted(Comparator.comparing(Item::written)).toList();
     }
 
-    private Optional<Instant> record(List<Found> copies) throws IOException {
+    private Optional<Instant> fetchNewest(List<Found> copies) throws IOException {
         if (copies.isEmpty()) {
             return Optional.empty();
         }
         Item newest = copies.getLast().item();
         try (FileOutputStream out =
-                new FileOutputStream(folder.resolve(FolderChunkStore.RECORD).toFile())) {
+                new FileOutputStream(
+                        folder.resolve(copies.getLast().name().kind().name()).toFile())) {
             for (long at = 0; at < newest.bytes(); at += Bucket.PART_BYTES) {
                 out.write(bucket.read(newest.key(), newest.version(), at, Bucket.PART_BYTES));
             }

@@ -17,7 +17,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.Consumer;
@@ -64,7 +67,7 @@ public final class BucketUploader {
     private final ObjectLockBackfill catchUp;
     private final InstantSource clock;
     private final FileStore fileStore;
-    private final ClusterStateUploader record;
+    private final Map<Kind, ClusterStateUploader> files = new EnumMap<>(Kind.class);
     private final Thread thread = Thread.ofPlatform().daemon().name("bucket").unstarted(this::run);
 
     private volatile Optional<BucketSyncStatus.Trouble> trouble = Optional.empty();
@@ -102,7 +105,12 @@ public final class BucketUploader {
         this.catchUp = new ObjectLockBackfill(folder, disk, home, this.locks);
         this.clock = home.clock;
         this.fileStore = Files.getFileStore(folder);
-        this.record = new ClusterStateUploader(folder, home.settings.tail(), clock);
+        for (Kind kind : Kind.FILES) {
+            files.put(
+                    kind,
+                    new ClusterStateUploader(
+                            folder.resolve(kind.name()), home.settings.tail(), clock));
+        }
         this.claim = BucketPrefixClaim.of(folder);
         SortedSet<Integer> sealed = home.indexes();
         SortedSet<Integer> packs = home.packs();
@@ -495,12 +503,15 @@ public final class BucketUploader {
 
     /** After the packs, so that the copy names few backups that the bucket lacks. */
     private void sendRecord() throws IOException {
-        if (record.isDue(backlog.horizon())) {
-            Bucket bucket = begin();
-            record.send(
-                    bucket,
-                    new BucketObjectKey(Kind.RECORD, 0, claim.round(), claim.owner()),
-                    backlog.horizon());
+        for (Map.Entry<Kind, ClusterStateUploader> file : files.entrySet()) {
+            if (file.getValue().isDue(backlog.horizon())) {
+                Bucket bucket = begin();
+                file.getValue()
+                        .send(
+                                bucket,
+                                new BucketObjectKey(file.getKey(), 0, claim.round(), claim.owner()),
+                                backlog.horizon());
+            }
         }
     }
 
@@ -510,7 +521,9 @@ public final class BucketUploader {
         if (!untidy || sweeping && trouble.isEmpty()) {
             return;
         }
-        new BucketReconciler(begin(), home, record.newest()).run();
+        new BucketReconciler(
+                        begin(), home, kind -> Objects.requireNonNull(files.get(kind)).newest())
+                .run();
         untidy = false;
         tidied = clock.instant();
     }

@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * Uploads the store's {@code RECORD} file, which cluster recovery needs, to its bucket. Each copy replaces the previous one. While
+ * Uploads the store's file {@code RECORD} or {@code KEYS}, which cluster recovery needs, to its bucket. Each copy replaces the previous one. While
  * any pack is locked, one copy per day is locked for as long. Not thread-safe.
  */
 final class ClusterStateUploader {
@@ -28,8 +28,8 @@ final class ClusterStateUploader {
     private long lockedUntil;
 
     /** @param every how often a file that changes is sent at most */
-    ClusterStateUploader(Path folder, Duration every, InstantSource clock) {
-        this.file = folder.resolve(FolderChunkStore.RECORD);
+    ClusterStateUploader(Path file, Duration every, InstantSource clock) {
+        this.file = file;
         this.every = every;
         this.clock = clock;
     }

@@ -103,6 +103,9 @@ public final class FolderChunkStore implements CollectableStore {
     /** The name prefix of the files in a store's folder that hold its node's copy of the cluster state. */
     public static final String RECORD = "RECORD";
 
+    /** The name prefix of the files, in a store's folder and beside its packs, that hold the MBR and the sealed recovery keys. */
+    public static final String KEYS = "KEYS";
+
     private final PackBackend home;
     private final UUID incarnation;
     private final List<StartupScanFinding> findings;

@@ -33,6 +33,7 @@ final class FolderSpaceUsage {
         PACK_LOST(Outcome.STAYS, "indexes without their pack: they say that it was lost"),
         STORE(Outcome.STAYS, "files STORE and LOCK: which store this is, and that it is open"),
         RECORD(Outcome.STAYS, "copies of the cluster state: a recovery from this store needs them"),
+        KEYS(Outcome.STAYS, "sealed keys: with them, the passphrase alone opens this store"),
         WRITTEN(Outcome.STAYS, "just written: no backup refers to it before it is durable"),
         UNREADABLE(Outcome.STAYS, "damaged: no frame can be read there, nor which it was"),
         TEMPORARY(
@@ -118,6 +119,8 @@ final class FolderSpaceUsage {
                         || named.equals(root.resolve(StoreLock.NAME));
         if (name.startsWith(FolderChunkStore.RECORD) && root.equals(file.getParent())) {
             add(Reason.RECORD, bytes);
+        } else if (name.startsWith(FolderChunkStore.KEYS)) {
+            add(Reason.KEYS, bytes);
         } else if (root.resolve(IndexRunManager.NAME).equals(file.getParent())
                 && IndexRunManager.isRun(file)) {
             add(temporary ? Reason.TEMPORARY : Reason.RUNS, bytes);

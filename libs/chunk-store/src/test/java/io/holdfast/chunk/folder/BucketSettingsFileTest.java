@@ -172,6 +172,7 @@ class BucketSettingsFileTest {
     @Test
     void theBucketAloneIsTheStore() throws Exception {
         Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
+        Files.writeString(folder.resolve(FolderChunkStore.KEYS), "the keys");
         put(first);
         drain();
         assertThat(mover().report().waitingBytes()).as("the tail").isPositive();
@@ -184,6 +185,7 @@ class BucketSettingsFileTest {
         BucketRecovery.Result result = BucketRecovery.into(other, settings, Instant.MAX, opener);
         assertThat(result.problems()).isEmpty();
         assertThat(other.resolve(FolderChunkStore.RECORD)).hasContent("the record");
+        assertThat(other.resolve(FolderChunkStore.KEYS)).hasContent("the keys");
         try (FolderChunkStore again = open(other)) {
             assertThat(again.incarnation()).isEqualTo(store.incarnation());
             assertThat(again.inventory()).isEqualTo(store.inventory());

@@ -17,7 +17,7 @@ import java.util.UUID;
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
-    private static final String RECOVERY = "recovery";
+    static final String RECOVERY = "recovery";
     private static final String SECRET = "secret";
 
     /** The resource of a new domain. The caller wipes the passphrase. */

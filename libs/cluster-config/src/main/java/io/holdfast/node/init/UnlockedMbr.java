@@ -94,8 +94,15 @@ public final class UnlockedMbr implements AutoCloseable {
     public static UnlockedMbr open(
             Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
-        UUID cluster = MbrNodeBootstrap.read(file).cluster();
-        String text = TextFiles.decode(Files.readAllBytes(file));
+        var _ = MbrNodeBootstrap.read(file);
+        return open(TextFiles.decode(Files.readAllBytes(file)), file, passphrase, clock, random);
+    }
+
+    /** The same for the text of an MBR, which was found in {@code file}. */
+    public static UnlockedMbr open(
+            String text, Path file, char[] passphrase, InstantSource clock, SecureRandom random)
+            throws IOException, WrongPassphrase {
+        UUID cluster = MbrFormat.parseUnverified(text).cluster();
         Path sealed = Files.createTempDirectory("holdfast-mbr-");
         try {
             MbrRecoveryKeys keys = MbrRecoveryKeys.in(text).orElseThrow(() -> noKeys(file));

@@ -17,7 +17,7 @@ final class ChunkStoreExclusion {
     private static final Pattern MARKER_TEXT =
             Pattern.compile("holdfastStore \\d+\nincarnation (\\S+)\n");
     private static final Set<String> PARTS =
-            Set.of("STORE", "LOCK", "RECORD", "RECORD.before", "packs", "index", "nodes");
+            Set.of("STORE", "LOCK", "RECORD", "RECORD.before", "KEYS", "packs", "index", "nodes");
 
     private ChunkStoreExclusion() {}
 

@@ -20,17 +20,19 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link StateBackupFile} in this node's store up to date with the cluster state. After a change it writes a full copy,
+ * Keeps the {@link StateBackupFile} and the keys in this node's store up to date with the cluster state. After a change it writes a full copy,
  * then pauses for one second, or one second per megabyte; this bounds both staleness and disk load. Idle while nothing changes.
  * Thread-safe.
  */
@@ -42,6 +44,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
 
     private final String node;
     private final Path store;
+    private final StoreKeysWriter keys;
     private final PrivateKey key;
     private final String settings;
     private final StateSource source;
@@ -52,6 +55,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
     private final CountDownLatch closed = new CountDownLatch(1);
     private Optional<Position> copied = Optional.empty();
     private boolean looked;
+    private volatile @Nullable ClusterState newest;
     private volatile List<Fact> facts = List.of();
 
     /** Where the cluster state comes from. */
@@ -79,6 +83,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
             throws IOException {
         this.node = config.node();
         this.store = new NodeStoreBinding(config).folder();
+        this.keys = new StoreKeysWriter(store, config.mbr(), clock);
         this.key = ClusterFolderLayout.readClusterKey(config.identity());
         this.settings =
                 NodeYamlEditor.settings(TextFiles.decode(Files.readAllBytes(config.file())));
@@ -94,6 +99,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
 
     @Override
     public void applied(UUID lineage, long term, long index, ClusterState state) {
+        newest = state;
         changes.release();
     }
 
@@ -126,14 +132,17 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         }
         try {
             LogTail tail = source.tail();
-            if (tail.key().isEmpty()
-                    || inStore().filter(there -> there.has(Position.of(tail))).isPresent()) {
+            if (tail.key().isEmpty()) {
                 return PAUSE;
             }
-            int bytes =
-                    new StateBackupFile(node, clock.instant(), promise.get(), settings, tail)
-                            .write(store, key, random);
-            copied = Optional.of(Position.of(tail));
+            int bytes = 0;
+            if (inStore().filter(there -> there.has(Position.of(tail))).isEmpty()) {
+                bytes =
+                        new StateBackupFile(node, clock.instant(), promise.get(), settings, tail)
+                                .write(store, key, random);
+                copied = Optional.of(Position.of(tail));
+            }
+            keys.update(Objects.requireNonNullElseGet(newest, tail::materialize));
             facts = List.of();
             return Duration.ofMillis(Math.max(PAUSE.toMillis(), bytes / BYTES_A_MILLI));
         } catch (SubmitException.Unavailable e) {

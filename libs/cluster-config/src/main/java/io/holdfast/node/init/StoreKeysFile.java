@@ -1,0 +1,133 @@
+package io.holdfast.node.init;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.common.ErrorText;
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * A store's file {@code KEYS}, with which the passphrase alone opens its backups or recovers its cluster. It is one line of JSON
+ * and a line with that line's SHA-256, and has a second copy beside the packs.
+ *
+ * @param mbr the text of the node's {@code mbr.json}
+ * @param recoveryKeys by the UUID of the dedup domain: its recovery key under the passphrase, as a key slot in base64
+ */
+public record StoreKeysFile(UUID cluster, String mbr, Map<String, String> recoveryKeys) {
+    private static final int VERSION = 1;
+    private static final int MAX_BYTES = 32 << 20;
+
+    /** Copies the map. */
+    public StoreKeysFile {
+        recoveryKeys = Map.copyOf(recoveryKeys);
+    }
+
+    /** The same with these domains, too. No key is dropped: the store may still have its backups. */
+    public StoreKeysFile with(Collection<DomainKeyResource> domains) {
+        Map<String, String> all = new TreeMap<>(recoveryKeys);
+        for (DomainKeyResource domain : domains) {
+            byte[] slot = domain.slots().get(UnlockedDomainKeys.RECOVERY);
+            if (slot != null) {
+                all.put(domain.domain().toString(), Base64.getEncoder().encodeToString(slot));
+            }
+        }
+        return new StoreKeysFile(cluster, mbr, all);
+    }
+
+    /** The sealed recovery key of a domain, for {@link io.holdfast.chunk.RecoveryKey#open}. */
+    public Optional<byte[]> recoveryKey(UUID domain) {
+        return Optional.ofNullable(recoveryKeys.get(domain.toString()))
+                .map(Base64.getDecoder()::decode);
+    }
+
+    /** The file's bytes. */
+    public byte[] bytes() {
+        String json =
+                Json.object()
+                        .put("holdfastKeys", VERSION)
+                        .put("cluster", cluster)
+                        .put("mbr", mbr)
+                        .put("recoveryKeys", Json.strings(recoveryKeys))
+                        .build()
+                        .print();
+        return (json + "\n" + checksumLine(json) + "\n").getBytes(UTF_8);
+    }
+
+    private static String checksumLine(String json) {
+        return "sha256 " + HexFormat.of().formatHex(Frame.id(json.getBytes(UTF_8)).bytes());
+    }
+
+    /** Reads {@link #bytes}. @throws IOException when they are damaged, or of a newer version */
+    public static StoreKeysFile parse(byte[] bytes) throws IOException {
+        List<String> lines = new String(bytes, UTF_8).lines().toList();
+        if (lines.size() < 2 || !lines.get(1).equals(checksumLine(lines.getFirst()))) {
+            throw new IOException("it is damaged");
+        }
+        try {
+            JsonView json = Json.parse(lines.getFirst(), MAX_BYTES).view();
+            if (json.intValue("holdfastKeys") != VERSION) {
+                throw new IOException("it is of a newer version of Holdfast");
+            }
+            return new StoreKeysFile(
+                    json.uuid("cluster"), json.string("mbr"), json.get("recoveryKeys").strings());
+        } catch (FormatException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Where the copies are in a store's folder. */
+    public static List<Path> copies(Path store) {
+        return List.of(
+                store.resolve(FolderChunkStore.KEYS),
+                store.resolve("packs").resolve(FolderChunkStore.KEYS));
+    }
+
+    /**
+     * The first copy in a store's folder that can be read.
+     *
+     * @param unread told of each copy before it that is there and cannot, in a sentence
+     */
+    public static Optional<StoreKeysFile> read(Path store, Consumer<String> unread) {
+        return copies(store).stream().flatMap(copy -> readCopy(copy, unread).stream()).findFirst();
+    }
+
+    /** As {@link #read}, for one copy. */
+    public static Optional<StoreKeysFile> readCopy(Path file, Consumer<String> unread) {
+        try {
+            UnreadableFileExplainer.requireReadable(file);
+            if (Files.size(file) > MAX_BYTES) {
+                throw new IOException("it is larger than " + MAX_BYTES + " bytes");
+            }
+            return Optional.of(parse(Files.readAllBytes(file)));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            unread.accept(file + " cannot be read: " + ErrorText.of(e) + ".");
+            return Optional.empty();
+        }
+    }
+
+    /** Never a key. */
+    @Override
+    public String toString() {
+        return "StoreKeysFile[" + cluster + "]";
+    }
+}

@@ -1,0 +1,75 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.node.init.StoreKeysFile;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps both copies of a store's {@link StoreKeysFile} up to date. Not thread-safe. */
+final class StoreKeysWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreKeysWriter.class);
+
+    private final Path store;
+    private final Path mbrFile;
+    private final InstantSource clock;
+    private @Nullable StoreKeysFile written;
+    private List<Resource> writtenDomains = List.of();
+
+    StoreKeysWriter(Path store, Path mbrFile, InstantSource clock) {
+        this.store = store;
+        this.mbrFile = mbrFile;
+        this.clock = clock;
+    }
+
+    /** Writes after a change of the MBR or a domain; the first time, also a copy that is missing or damaged. */
+    void update(ClusterState state) throws IOException {
+        String mbr = TextFiles.decode(Files.readAllBytes(mbrFile));
+        List<Resource> domains =
+                state.resources(Resource.Type.DOMAIN_KEY).stream().map(r -> r.resource()).toList();
+        StoreKeysFile before = written;
+        if (before != null && before.mbr().equals(mbr) && writtenDomains.equals(domains)) {
+            return;
+        }
+        UUID cluster = MbrFormat.parseUnverified(mbr).cluster();
+        Map<String, String> known =
+                Optional.ofNullable(before)
+                        .or(() -> StoreKeysFile.read(store, LOG::warn))
+                        .filter(found -> found.cluster().equals(cluster))
+                        .map(StoreKeysFile::recoveryKeys)
+                        .orElse(Map.of());
+        StoreKeysFile next =
+                new StoreKeysFile(cluster, mbr, known)
+                        .with(domains.stream().map(DomainKeyResource::of).toList());
+        for (Path copy : StoreKeysFile.copies(store)) {
+            write(copy, next);
+        }
+        written = next;
+        writtenDomains = domains;
+    }
+
+    /** A file that is not this cluster's is kept under another name: it may be all that opens older packs. */
+    private void write(Path copy, StoreKeysFile next) throws IOException {
+        Optional<StoreKeysFile> found = StoreKeysFile.readCopy(copy, _ -> {});
+        if (found.equals(Optional.of(next))) {
+            return;
+        }
+        if (Files.exists(copy) && found.filter(f -> f.cluster().equals(next.cluster())).isEmpty()) {
+            Files.move(copy, Path.of(copy + ".unread-" + clock.millis()));
+        }
+        DurableFile.write(copy, next.bytes());
+    }
+}
