@@ -120,6 +120,29 @@ public final class ManifestReader {
         return (EntryIterator) entries(node).iterator();
     }
 
+    /** The entry of a directory that has this name. Of a large directory, it reads one node of each level. */
+    public Optional<ManifestEntry> find(Reference directory, byte[] name) throws IOException {
+        ByteString wanted = ByteString.copyFrom(name);
+        Read at = node(directory);
+        for (int level = 0; at.body().hasDirectoryIndex() && level <= MAX_INDEX_LEVELS; level++) {
+            List<Part> parts = at.body().getDirectoryIndex().getPartsList();
+            Part within = parts.getFirst();
+            for (Part part : parts) {
+                within = compare(part.getFirstName(), wanted) <= 0 ? part : within;
+            }
+            at = node(at.children().get(within.getNode()));
+        }
+        if (!at.body().hasDirectory()) {
+            throw corrupt(at.id(), "it is " + at.body().getBodyCase() + ", not a directory");
+        }
+        for (Entry entry : at.body().getDirectory().getEntriesList()) {
+            if (name.length > 0 && entry.getName().equals(wanted)) {
+                return Optional.of(entry(at, entry));
+            }
+        }
+        return Optional.empty();
+    }
+
     /**
      * The one entry of a piece's root node, as {@link ManifestWriter#root} wrote it: what was backed
      * up, under the empty name.

@@ -128,7 +128,7 @@ public final class PieceReader implements AutoCloseable {
                 end++;
             }
             if (end > from) {
-                ManifestEntry next = entry(at, Arrays.copyOfRange(path, from, end));
+                ManifestEntry next = find(at, Arrays.copyOfRange(path, from, end)).orElse(null);
                 if (next == null) {
                     return Optional.empty();
                 }
@@ -139,15 +139,11 @@ public final class PieceReader implements AutoCloseable {
         return Optional.of(steps);
     }
 
-    private @Nullable ManifestEntry entry(ManifestEntry folder, byte[] name) throws IOException {
-        if (folder.type() == ManifestEntry.Type.DIRECTORY) {
-            for (ManifestEntry entry : entries(folder)) {
-                if (Arrays.equals(entry.name(), name)) {
-                    return entry;
-                }
-            }
-        }
-        return null;
+    /** The entry with this name in a folder; empty also when {@code folder} is none. */
+    public Optional<ManifestEntry> find(ManifestEntry folder, byte[] name) throws IOException {
+        return folder.type() == ManifestEntry.Type.DIRECTORY
+                ? manifest.find(node(folder), name)
+                : Optional.empty();
     }
 
     private static Reference node(ManifestEntry folder) throws StoreException.Corrupt {
