@@ -170,6 +170,7 @@ final class AccessRules {
                 MethodApi.Push.class,
                 (r, push) -> r.forClient(push.client()).pushMethods(push));
         somewhere(RESTORE, "sealedPiece", AccessRules::sealedPiece);
+        somewhere(RESTORE, "frames", AccessRules::sealedPiece);
         judged(
                 RESTORE,
                 "startRestore",

@@ -317,6 +317,11 @@ public final class NodeApiService implements CoreApi {
     }
 
     @Override
+    public FrameList frames(FrameRequest request) {
+        return pieces.frames(request);
+    }
+
+    @Override
     public SealedPiece sealedPiece(UUID id) {
         return router.read(leader -> leader.sealedPiece(id), () -> pieces.sealedPiece(id));
     }

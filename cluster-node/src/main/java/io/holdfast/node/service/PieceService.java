@@ -11,9 +11,11 @@ import io.holdfast.agent.proto.v1.Permit;
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SealedPiece;
@@ -134,12 +136,29 @@ final class PieceService {
         return view(lookup, row(lookup, id));
     }
 
+    private static Endpoint storageOf(StateQueries lookup, CatalogRow row) {
+        Identifier input =
+                JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
+        return lookup.physicalToRead(input, row.piece()).endpoint();
+    }
+
+    PieceApi.FrameList frames(PieceApi.FrameRequest request) {
+        List<ChunkId> ids = FrameFetcher.ids(request.ids());
+        StateQueries lookup = record.get();
+        Endpoint storage = storageOf(lookup, row(lookup, request.piece()));
+        try {
+            return FrameFetcher.fetch(peers.storage(storage), ids);
+        } catch (RemoteException e) {
+            throw unavailable(
+                    "Storage " + storage + JobPlanner.keptOnly(lookup, request.piece()), e);
+        }
+    }
+
     /** Its header as the storage has it, and all of a device's piece, for whoever can open it. */
     SealedPiece sealedPiece(UUID id) {
         StateQueries lookup = record.get();
         CatalogRow row = row(lookup, id);
-        Identifier input = JobPlanner.readOf(Identifier.parse(row.record().location()), id);
-        Endpoint storage = lookup.physicalToRead(input, id).endpoint();
+        Endpoint storage = storageOf(lookup, row);
         Base64.Encoder base64 = Base64.getEncoder();
         try {
             if (row.record().optional().containsKey(TagRule.FIELD)) {

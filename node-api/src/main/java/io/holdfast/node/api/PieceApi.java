@@ -2,6 +2,7 @@ package io.holdfast.node.api;
 
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** The part of {@link NodeApi} for data pieces (backups) and their content. */
 public interface PieceApi {
@@ -16,6 +17,36 @@ public interface PieceApi {
     /** Returns a backup's header with its encrypted key, from which a read grant is created. */
     @Route("GET /pieces/{id}/header")
     SealedPiece sealedPiece(UUID id);
+
+    /** Returns encrypted frames from a backup's storage, for a caller who has opened its header with the passphrase. */
+    @Route("GET /pieces/{piece}/frames?ids")
+    default FrameList frames(FrameRequest request) {
+        throw new ApiException(
+                ApiException.Kind.NOT_FOUND, "This node does not serve frames", "Ask another node");
+    }
+
+    /**
+     * Frames to fetch.
+     *
+     * @param ids at most {@link #MOST}, in hexadecimal, with commas between them
+     */
+    record FrameRequest(UUID piece, String ids) {
+        /** The most ids in one request. */
+        public static final int MOST = 48;
+    }
+
+    /**
+     * The first of the requested frames, about 4 MB at most.
+     *
+     * @param frames in base64, in the order of the request
+     * @param damage why the next one cannot be read; absent when it can
+     */
+    record FrameList(List<String> frames, @Nullable String damage) {
+        /** Copies the list. */
+        public FrameList {
+            frames = List.copyOf(frames);
+        }
+    }
 
     /** Lists up to 100,000 entries of a backup. An agent decrypts them, since servers have no keys. */
     @Route(

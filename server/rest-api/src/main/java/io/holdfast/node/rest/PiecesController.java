@@ -2,6 +2,7 @@ package io.holdfast.node.rest;
 
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SealedPiece;
@@ -55,6 +56,14 @@ class PiecesController {
     SealedPiece header(HttpRequest<?> request, String id) {
         UUID piece = ControllerSupport.uuid("backup", id);
         return ControllerSupport.as(request, () -> api.sealedPiece(piece));
+    }
+
+    /** Returns encrypted frames of a backup, for a caller who has opened its header with the passphrase. */
+    @Get("/{id}/frames")
+    PieceApi.FrameList frames(HttpRequest<?> request, String id, @QueryValue String ids) {
+        UUID piece = ControllerSupport.uuid("backup", id);
+        return ControllerSupport.as(
+                request, () -> api.frames(new PieceApi.FrameRequest(piece, ids)));
     }
 
     /** Lists the files in a backup. An agent decrypts the names, since servers have no keys. */
