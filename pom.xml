@@ -76,6 +76,7 @@
     <pcollections.version>5.0.0</pcollections.version>
     <bucket4j.version>8.21.0</bucket4j.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
+    <jfuse.version>0.7.3</jfuse.version>
     <picocli.version>4.7.7</picocli.version>
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -202,6 +203,10 @@
       <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-api</artifactId><version>3.7.1</version></dependency>
       <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>2.50.0</version></dependency>
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.4.8-jre</version></dependency>
+      <dependency><groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId><version>1.28.0</version></dependency>
+      <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse-api</artifactId><version>${jfuse.version}</version></dependency>
+      <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse-linux-amd64</artifactId><version>${jfuse.version}</version></dependency>
+      <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse-linux-aarch64</artifactId><version>${jfuse.version}</version></dependency>
       <dependency><groupId>gg.jte</groupId><artifactId>jte</artifactId><version>${jte.version}</version></dependency>
       <dependency><groupId>gg.jte</groupId><artifactId>jte-runtime</artifactId><version>${jte.version}</version></dependency>
       <dependency><groupId>io.swagger.core.v3</groupId><artifactId>swagger-annotations</artifactId><version>2.2.43</version></dependency>

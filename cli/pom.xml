@@ -19,9 +19,12 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
@@ -29,7 +32,11 @@
     <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId></dependency>
+    <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse-linux-amd64</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse-linux-aarch64</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>object-store</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><scope>test</scope></dependency>

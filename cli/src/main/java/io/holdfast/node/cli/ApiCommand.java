@@ -12,7 +12,7 @@ abstract class ApiCommand implements Callable<Integer> {
     @Spec CommandSpec spec = CommandSpec.create();
 
     @Override
-    public final Integer call() throws Exception {
+    public Integer call() throws Exception {
         try (ClusterClient cluster = connect()) {
             return run(cluster, output().withOneSite(cluster::hasOneSite));
         }

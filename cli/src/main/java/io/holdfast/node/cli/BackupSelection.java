@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,11 +61,11 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                                 .findFirst();
         if (client.isPresent()) {
             return newest(
-                    cluster,
                     client.get().name(),
-                    client.get().id(),
+                    backupsOf(cluster, client.get().id()),
                     colon < 0 ? "" : text.substring(colon + 1),
-                    at);
+                    at,
+                    cluster::note);
         }
         if (colon >= 0 && ID_PREFIX.matcher(name).matches()) {
             return find(cluster, name, at).at(text.substring(colon + 1));
@@ -76,6 +77,11 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                     "See the clients with: holdfast client list.");
         }
         PieceView piece = id.isPresent() ? withId(cluster, id.get()) : beginningWith(cluster, text);
+        return named(piece, text, at);
+    }
+
+    /** All of a backup that {@code text} names by its id. */
+    static BackupSelection named(PieceView piece, String text, @Nullable String at) {
         if (at != null) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -144,7 +150,7 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
     }
 
     /** A path of this piece, named as it was on the client. */
-    private BackupSelection at(String meant) {
+    BackupSelection at(String meant) {
         return new BackupSelection(
                 piece,
                 below(piece.root(), pathOf(meant))
@@ -163,16 +169,17 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
         }
     }
 
-    private static PieceView beginningWith(ClusterClient cluster, String text) {
+    static boolean isIdPrefix(String text) {
+        return ID_PREFIX.matcher(text).matches();
+    }
+
+    /** @throws CliException when the ids of several begin with this text */
+    static Optional<PieceView> onlyOneBeginningWith(String text, Stream<PieceView> pieces) {
         String prefix = Letters.lower(text);
-        boolean isId = ID_PREFIX.matcher(prefix).matches();
         List<PieceView> found =
-                isId
-                        ? PagedPieceFetcher.all(cluster)
-                                .filter(p -> p.piece().toString().startsWith(prefix))
-                                .limit(MOST_COUNTED)
-                                .toList()
-                        : List.of();
+                pieces.filter(p -> p.piece().toString().startsWith(prefix))
+                        .limit(MOST_COUNTED)
+                        .toList();
         if (found.size() > 1) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -188,9 +195,15 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                                     .collect(Collectors.joining(", "))
                             + ".");
         }
-        return found.stream()
-                .findFirst()
-                .or(() -> isId ? ofJobBeginningWith(cluster, prefix) : Optional.empty())
+        return found.stream().findFirst();
+    }
+
+    private static PieceView beginningWith(ClusterClient cluster, String text) {
+        return Optional.of(text)
+                .filter(BackupSelection::isIdPrefix)
+                .flatMap(prefix ->
+                        onlyOneBeginningWith(prefix, PagedPieceFetcher.all(cluster))
+                                .or(() -> ofJobBeginningWith(cluster, Letters.lower(prefix))))
                 .orElseThrow(() ->
                         new CliException(
                                 ExitCode.FAILED,
@@ -198,21 +211,26 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                                 "See: holdfast backups."));
     }
 
-    private static BackupSelection newest(
-            ClusterClient cluster, String name, UUID client, String path, @Nullable String at) {
+    /** The newest of a client's backups, which come newest first, that has a path. */
+    static BackupSelection newest(
+            String name,
+            Stream<PieceView> backups,
+            String path,
+            @Nullable String at,
+            Consumer<String> note) {
         if (!path.isEmpty() && !path.startsWith("/") && !Source.isNamed(path)) {
             throw new CliException(
                     ExitCode.USAGE,
                     "'" + path + "' is not a path of client " + name + ".",
                     "Use an absolute path: " + name + ":/" + path + ".");
         }
-        List<BackupSelection> all = having(cluster, client, path);
+        List<BackupSelection> all = having(backups, path);
         long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
         long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at, times);
         List<BackupSelection> found =
                 staying(
                         all.stream().filter(c -> c.piece().backupTime().micros() <= until).toList(),
-                        cluster::note);
+                        note);
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
         return found.stream()
                 .filter(c -> !c.lacks(path))
@@ -260,14 +278,25 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
 
     /** The backups of a client that may have a path, newest first. */
     static List<BackupSelection> having(ClusterClient cluster, UUID client, String meant) {
-        String path = pathOf(meant);
+        return having(backupsOf(cluster, client), meant);
+    }
+
+    private static Stream<PieceView> backupsOf(ClusterClient cluster, UUID client) {
         return PagedPieceFetcher.of(
-                        client.toString(),
-                        filter ->
-                                cluster.readNewest(
-                                        true,
-                                        api -> PagedPieceFetcher.known(api, filter, cluster::note)))
-                .filter(p -> !GONE.contains(p.state()))
+                client.toString(),
+                filter ->
+                        cluster.readNewest(
+                                true, api -> PagedPieceFetcher.known(api, filter, cluster::note)));
+    }
+
+    /** Whether its data is still kept. */
+    static boolean exists(PieceView backup) {
+        return !GONE.contains(backup.state());
+    }
+
+    private static List<BackupSelection> having(Stream<PieceView> backups, String meant) {
+        String path = pathOf(meant);
+        return backups.filter(BackupSelection::exists)
                 .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
                 .flatMap(p -> below(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
                 .toList();
@@ -283,6 +312,28 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
 
     private static String pathOf(String meant) {
         return Source.isNamed(meant) ? Source.path(Source.parse(meant).toString()) : meant;
+    }
+
+    /** What is meant, as a path on the client. */
+    String absolutePath() {
+        return path.isEmpty() ? piece.root() : piece.root().replaceFirst("/?$", "/") + path;
+    }
+
+    /** Says which backup this is, and which newer one was passed over. */
+    void tell(CommandOutput output) {
+        output.note(
+                "From the backup of "
+                        + CliFormat.time(piece.backupTime())
+                        + ", id "
+                        + piece.piece()
+                        + ".");
+        passedOver.ifPresent(newer ->
+                output.note(
+                        "The newer backup of "
+                                + CliFormat.time(newer.backupTime())
+                                + ", id "
+                                + newer.piece()
+                                + ", is skipped: it is incomplete. To restore from it, name its id."));
     }
 
     /** The named source that is meant; empty when files are. */

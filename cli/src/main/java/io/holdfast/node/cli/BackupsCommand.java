@@ -10,6 +10,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Shows the catalog. */
@@ -17,7 +18,11 @@ import picocli.CommandLine.Option;
         name = "backups",
         aliases = "pieces",
         description = "List the backups that can be restored, newest first.",
-        footer = {"", "Example: holdfast backups --client crit"})
+        footer = {
+            "",
+            "Example: holdfast backups --client crit",
+            "         holdfast backups --store /mnt/disk"
+        })
 final class BackupsCommand extends ApiCommand {
     @Option(names = "--client", paramLabel = "CLIENT", description = "Only this client's.")
     private @Nullable String client;
@@ -28,6 +33,57 @@ final class BackupsCommand extends ApiCommand {
             defaultValue = "50",
             description = "Maximum number of backups. Default: ${DEFAULT-VALUE}.")
     private int limit;
+
+    @Mixin private StoreOptions stores = new StoreOptions();
+
+    @Override
+    public Integer call() throws Exception {
+        if (!stores.isGiven()) {
+            return super.call();
+        }
+        try (StoreBackups store = stores.open(null, output())) {
+            List<PieceView> all = client == null ? store.all() : store.of(client);
+            showStored(all.stream().limit(Math.max(1, limit)).toList(), all.size(), output());
+            return store.isDamaged() ? ExitCode.INCOMPLETE : ExitCode.DONE;
+        }
+    }
+
+    private static void showStored(List<PieceView> pieces, int all, CommandOutput output) {
+        CliFormat.Table table =
+                new CliFormat.Table("BACKUP", "CLIENT", "BACKED UP", ">SIZE", ">FILES", "WHAT");
+        for (PieceView piece : pieces) {
+            table.row(
+                    piece.piece().toString(),
+                    piece.clientName(),
+                    CliFormat.time(piece.backupTime()),
+                    CliFormat.bytes(piece.sizeBytes()),
+                    files(piece),
+                    sources(piece));
+        }
+        output.result(pieces, table.isEmpty() ? "The store has no backups." : table.toString());
+        output.note("A store does not record which backups have expired, or lack a source.");
+        if (all > pieces.size()) {
+            output.note(
+                    CliFormat.count(all - pieces.size())
+                            + " older ones are not shown; raise --limit.");
+        }
+    }
+
+    private static String files(PieceView piece) {
+        return piece.optional().getOrDefault("files", "-")
+                + (piece.optional().containsKey("leftOut")
+                        ? ", without " + piece.optional().get("leftOut")
+                        : "");
+    }
+
+    private static String sources(PieceView piece) {
+        return piece.sources().stream()
+                .map(s ->
+                        piece.lacks().stream().anyMatch(lost -> ClientResource.isIn(lost, s))
+                                ? s + " (incomplete)"
+                                : s)
+                .collect(Collectors.joining(", "));
+    }
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
@@ -70,23 +126,14 @@ final class BackupsCommand extends ApiCommand {
                             ? CliFormat.time(piece.expiry())
                             : piece.byPolicy() ? "by its policy" : "never",
                     CliFormat.bytes(piece.sizeBytes()),
-                    piece.optional().getOrDefault("files", "-")
-                            + (piece.optional().containsKey("leftOut")
-                                    ? ", without " + piece.optional().get("leftOut")
-                                    : ""),
+                    files(piece),
                     JobCommandSupport.protection(piece.protection())
                             + (piece.state().equals("NORMAL") ? "" : " " + piece.state())
                             + (piece.keptAt().size() == 1
                                     ? ", only at " + piece.keptAt().getFirst()
                                     : ""),
                     piece.originCatalog(),
-                    piece.sources().stream()
-                            .map(s ->
-                                    piece.lacks().stream()
-                                                    .anyMatch(lost -> ClientResource.isIn(lost, s))
-                                            ? s + " (incomplete)"
-                                            : s)
-                            .collect(Collectors.joining(", ")));
+                    sources(piece));
         }
         output.result(
                 pieces,

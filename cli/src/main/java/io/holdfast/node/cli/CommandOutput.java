@@ -36,6 +36,11 @@ final class CommandOutput {
         out.flush();
     }
 
+    /** One line of a long result in text, which {@link #result} ends. */
+    void line(String text) {
+        out.print(TerminalEscaper.harmless(text) + "\n");
+    }
+
     /** The result of a write: one JSON object, or the text and a line that says how safe it is. */
     void saved(Saved<?> saved, String text) {
         result(saved, (text.endsWith("\n") ? text : text + "\n") + line(saved));
@@ -71,7 +76,7 @@ final class CommandOutput {
             this.terminal = terminal;
         }
 
-        void show(String line) {
+        synchronized void show(String line) {
             if (terminal) {
                 String cut = line.length() > WIDTH ? line.substring(0, WIDTH) : line;
                 err.print("\r" + TerminalEscaper.harmless(cut) + "\u001b[K");
@@ -81,7 +86,7 @@ final class CommandOutput {
         }
 
         /** A line that stays, in place of the one that is shown. */
-        void note(String line) {
+        synchronized void note(String line) {
             close();
             err.println(TerminalEscaper.harmless(line));
             err.flush();
@@ -89,7 +94,7 @@ final class CommandOutput {
 
         /** Takes the shown line away. */
         @Override
-        public void close() {
+        public synchronized void close() {
             if (shown) {
                 err.print("\r\u001b[K");
                 err.flush();

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -16,11 +17,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "ls",
         description =
-                "List the files in a backup. File names are encrypted, so an agent reads them.",
+                "List the files in a backup. File names are encrypted, so an agent reads them. With --no-agent or --store, this command does.",
         footer = {
             "",
             "Example: holdfast ls db1:/etc --at yesterday",
             "         holdfast ls 0192... docs",
+            "         holdfast ls db1:/etc --store /mnt/disk",
             "         holdfast ls 0192... -r --via other --passphrase-file passphrase.txt"
         })
 final class LsCommand extends ApiCommand {
@@ -57,14 +59,41 @@ final class LsCommand extends ApiCommand {
                     "For a backup of another client. First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
+    @Option(
+            names = "--no-agent",
+            description = "Decrypt the names here, with the passphrase: for a client that is gone.")
+    private boolean withoutAgent;
+
+    @Mixin private StoreOptions stores = new StoreOptions();
+
+    @Option(names = "--mbr", paramLabel = "FILE", description = BackupReadCommand.MBR)
+    private @Nullable Path mbr;
+
+    @Override
+    public Integer call() throws Exception {
+        if (!withoutAgent && !stores.isGiven()) {
+            return super.call();
+        }
+        BackupSource source =
+                stores.isGiven() ? stores.open(mbr, output()) : new ClusterBackups(connect());
+        try (BackupReader backups = new BackupReader(source, passphraseFile)) {
+            BackupSelection choice = source.find(what, at);
+            show(backups.list(choice.piece(), path(choice), recursive), path(choice), output());
+            return ExitCode.DONE;
+        }
+    }
+
+    private String path(BackupSelection choice) {
+        return choice.path().isEmpty() || below.isEmpty()
+                ? choice.path() + below
+                : choice.path() + "/" + below;
+    }
+
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws Exception {
         BackupSelection choice = BackupSelection.find(cluster, what, at);
         UUID piece = choice.piece().piece();
-        String path =
-                choice.path().isEmpty() || below.isEmpty()
-                        ? choice.path() + below
-                        : choice.path() + "/" + below;
+        String path = path(choice);
         String grant =
                 via == null
                         ? null
@@ -72,6 +101,11 @@ final class LsCommand extends ApiCommand {
         List<EntryView> entries =
                 cluster.read(
                         api -> api.ls(new Requests.Listing(piece, path, recursive, via, grant)));
+        show(entries, path, output);
+        return ExitCode.DONE;
+    }
+
+    private static void show(List<EntryView> entries, String path, CommandOutput output) {
         StringBuilder text = new StringBuilder();
         if (entries.isEmpty()) {
             text.append(path.isEmpty() ? "The backup is empty." : "Nothing below " + path + ".");
@@ -100,6 +134,5 @@ final class LsCommand extends ApiCommand {
             }
         }
         output.result(entries, text.toString());
-        return ExitCode.DONE;
     }
 }

@@ -3,9 +3,11 @@ package io.holdfast.node.cli;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -51,6 +53,16 @@ public interface RecoveryRunner {
      */
     void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
             throws IOException, InterruptedException;
+
+    /**
+     * The sealed keys of the dedup domains in a store's copy of the cluster state; none without such a copy.
+     *
+     * @param unread told of each copy that cannot be read, in a sentence
+     */
+    default List<DomainKeyResource> domainKeys(
+            UnlockedMbr mbr, Path store, Consumer<String> unread) {
+        return List.of();
+    }
 
     /**
      * Gives the catalog of a stopped node the rows that it lacks of a store's backups.

@@ -162,26 +162,16 @@ final class RestoreCommand extends ApiCommand {
                 Source.isNamed(into) && choice.named().isPresent() && include.isEmpty()
                         ? List.of()
                         : choice.within(include);
-        if (at != null || what.contains(":")) {
-            output.note(
-                    "From the backup of "
-                            + CliFormat.time(choice.piece().backupTime())
-                            + ", id "
-                            + piece
-                            + ".");
+        if (at != null || what.contains(":") || choice.passedOver().isPresent()) {
+            choice.tell(output);
         }
-        choice.passedOver()
-                .ifPresent(newer ->
-                        output.note(
-                                "The newer backup of "
-                                        + CliFormat.time(newer.backupTime())
-                                        + ", id "
-                                        + newer.piece()
-                                        + ", is skipped: it is incomplete. To restore from it, name its id."));
         if (at == null && until == null && choice.isNamedByClient(what)) {
             noteStranded(cluster, choice.piece(), output);
         }
-        String grant = ReadGrantIssuer.make(cluster, piece, client, passphraseFile, output);
+        String grant =
+                to == null
+                        ? null
+                        : ReadGrantIssuer.make(cluster, piece, client, passphraseFile, output);
         UUID id = JobCommandSupport.newId();
         JobView job =
                 JobCommandSupport.start(
@@ -235,7 +225,7 @@ final class RestoreCommand extends ApiCommand {
     /** Names the client's newest backup when only a lost site is known to have that. */
     private static void noteStranded(
             ClusterClient cluster, PieceView chosen, CommandOutput output) {
-        cluster.read(api -> api.lossLedger()).entries().stream()
+        cluster.poll(api -> api.lossLedger()).entries().stream()
                 .filter(e ->
                         chosen.client().equals(e.client()) && !chosen.piece().equals(e.piece()))
                 .filter(e -> e.state().equals("UNPROTECTED") && e.resolution() == null)

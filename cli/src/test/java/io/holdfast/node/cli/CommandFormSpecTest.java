@@ -93,6 +93,15 @@ class CommandFormSpecTest {
     }
 
     @Test
+    void noFormReadsAStoreOnTheNodesDisk() {
+        for (String words : List.of("backups", "ls")) {
+            assertThat(CommandFormSpec.find(words).orElseThrow().inputs())
+                    .extracting(FormField::key)
+                    .doesNotContain("store", "endpoint", "credentials", "ca", "mbr");
+        }
+    }
+
+    @Test
     void whatIsAboutTheWholeClusterIsNotOfferedWithinAScope() {
         Rights rights = Rights.parse("backup-operator:group=web");
         assertThat(

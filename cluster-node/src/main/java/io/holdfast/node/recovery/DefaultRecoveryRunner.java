@@ -5,10 +5,14 @@ import io.holdfast.node.cli.RecoveryReport;
 import io.holdfast.node.cli.RecoveryRunner;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.node.stores.StateBackupFile;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -34,6 +38,16 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
     public void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
             throws IOException, InterruptedException {
         new RecoveryDryRun(mbr, findings, clock, random).run(store, samples);
+    }
+
+    @Override
+    public List<DomainKeyResource> domainKeys(
+            UnlockedMbr mbr, Path store, Consumer<String> unread) {
+        return StateBackupFile.read(store, mbr.clusterKey().getPrivate(), unread).stream()
+                .flatMap(copy ->
+                        copy.tail().materialize().resources(Resource.Type.DOMAIN_KEY).stream())
+                .map(key -> DomainKeyResource.of(key.resource()))
+                .toList();
     }
 
     @Override

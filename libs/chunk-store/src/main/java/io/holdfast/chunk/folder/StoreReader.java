@@ -22,7 +22,7 @@ import java.util.function.IntConsumer;
 /**
  * Reads a store's frames without locking or modifying it, so the store may be running or mounted read-only. Sees the frames present
  * at its creation; those swept later read as damaged. Uses the store's index runs; each frame outside them takes 55 bytes of heap.
- * Not thread-safe.
+ * Only {@link #read} is thread-safe.
  */
 public final class StoreReader implements Closeable {
     /** A pack more than this fills the room of a table in the heap, and does not double it. */

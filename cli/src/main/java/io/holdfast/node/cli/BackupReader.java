@@ -1,0 +1,164 @@
+package io.holdfast.node.cli;
+
+import com.google.common.math.LongMath;
+import io.holdfast.agent.files.PathBytes;
+import io.holdfast.agent.files.PieceListingJob;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.ListEntry;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.PathEscaper;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.extract.ReadOnlyStorage;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Opens the backups of a {@link BackupSource} with the passphrase, which it asks for once. Not thread-safe. */
+final class BackupReader implements Closeable {
+    /** So many entries fit the heap of a short command. */
+    private static final int MOST_LISTED = 100_000;
+
+    private final BackupSource source;
+    private final @Nullable Path passphraseFile;
+    private final Map<UUID, RecoveryKey> keys = new HashMap<>();
+    private final List<PieceReader> opened = new ArrayList<>();
+    private char @Nullable [] passphrase;
+
+    /** @param source closed with this */
+    BackupReader(BackupSource source, @Nullable Path passphraseFile) {
+        this.source = source;
+        this.passphraseFile = passphraseFile;
+    }
+
+    BackupSource source() {
+        return source;
+    }
+
+    /** What a restore or a listing needs of a backup. */
+    record Unlocked(ChunkId header, PieceKey key, JobStorage storage) {}
+
+    Unlocked unlock(PieceView backup) throws IOException {
+        PieceHeader header = source.header(backup);
+        try {
+            Reference root = header.recover(key(header).privateKey());
+            return new Unlocked(
+                    header.id(), _ -> root, new ReadOnlyStorage(header, source.frames(backup)));
+        } catch (WrongKey e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "Cannot open " + e.getMessage() + ".",
+                    "Choose another backup.");
+        }
+    }
+
+    /** Closed with this. */
+    PieceReader open(PieceView backup) throws IOException {
+        Unlocked unlocked = unlock(backup);
+        opened.add(PieceReader.open(unlocked.storage(), unlocked.key(), unlocked.header()));
+        return opened.getLast();
+    }
+
+    /** What an agent would list of a backup. */
+    List<EntryView> list(PieceView backup, String path, boolean recursive) throws IOException {
+        Unlocked unlocked = unlock(backup);
+        List<EntryView> entries = new ArrayList<>();
+        new PieceListingJob(
+                        unlocked.key(),
+                        unlocked.storage(),
+                        entry -> {
+                            if (entries.size() == MOST_LISTED) {
+                                throw new CliException(
+                                        ExitCode.FAILED,
+                                        "That is more than "
+                                                + CliFormat.count(MOST_LISTED)
+                                                + " entries.",
+                                        "Name a folder below it, or use holdfast mount.");
+                            }
+                            entries.add(view(entry));
+                        })
+                .run(unlocked.header(), path, recursive);
+        return entries;
+    }
+
+    private static EntryView view(ListEntry entry) {
+        if (entry.getType().equals(PieceListingJob.CLOSED)) {
+            return EntryView.closed(entry.getSize());
+        }
+        return new EntryView(
+                PathBytes.text(entry.getPath().toByteArray()),
+                entry.getType(),
+                entry.getMode(),
+                entry.getUid(),
+                entry.getGid(),
+                entry.getMtimeMicros(),
+                entry.getSize(),
+                entry.getLinkTarget().isEmpty()
+                        ? null
+                        : PathBytes.text(entry.getLinkTarget().toByteArray()),
+                LongMath.saturatedAdd(
+                        TimeUnit.MICROSECONDS.toNanos(entry.getMtimeMicros()),
+                        entry.getMtimeExtraNanos()),
+                entry.getBlockDevice() ? true : null,
+                null);
+    }
+
+    private RecoveryKey key(PieceHeader header) throws IOException {
+        RecoveryKey key = keys.get(header.domain());
+        if (key == null) {
+            if (passphrase == null) {
+                passphrase = PassphraseReader.read(passphraseFile, false);
+            }
+            try {
+                key = source.unlock(header.domain(), passphrase);
+            } catch (WrongPassphrase e) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "The passphrase does not open the backups of client "
+                                + header.record().clientName()
+                                + "; nothing was read.",
+                        "Use the passphrase that init was given.");
+            }
+            keys.put(header.domain(), key);
+        }
+        return key;
+    }
+
+    /** The entry at a path below a backup's root; empty when it has none. */
+    static Optional<ManifestEntry> entry(PieceReader piece, String path) throws IOException {
+        ManifestEntry root = piece.root();
+        for (byte[] reading : PathEscaper.readings(path)) {
+            Optional<List<ManifestEntry>> steps = piece.steps(root, reading);
+            if (steps.isPresent()) {
+                return Optional.of(steps.get().isEmpty() ? root : steps.get().getLast());
+            }
+        }
+        return Optional.empty();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (passphrase != null) {
+            Arrays.fill(passphrase, '\0');
+        }
+        opened.forEach(PieceReader::close);
+        source.close();
+    }
+}

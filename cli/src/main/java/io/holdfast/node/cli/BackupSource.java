@@ -1,0 +1,28 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.PieceView;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Where a command finds backups and their frames: a cluster, or bare stores. */
+interface BackupSource extends Closeable {
+    /** See {@link BackupSelection#find}. */
+    BackupSelection find(String text, @Nullable String at);
+
+    /** Newest first. */
+    List<PieceView> all();
+
+    PieceHeader header(PieceView backup) throws IOException;
+
+    FrameSource frames(PieceView backup);
+
+    /** The recovery key of a dedup domain. */
+    RecoveryKey unlock(UUID domain, char[] passphrase) throws IOException, WrongPassphrase;
+}

@@ -1,0 +1,161 @@
+package io.holdfast.node.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.ErrorText;
+import io.holdfast.common.PathEscaper;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.extract.ArchiveWriter;
+import io.holdfast.node.extract.FileContent;
+import io.holdfast.node.extract.TarWriter;
+import io.holdfast.node.extract.ZipWriter;
+import java.io.BufferedOutputStream;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Writes a backed-up file, or an archive of a folder, to standard output. */
+@Command(
+        name = "cat",
+        description = {
+            "Print a backed-up file, or a folder as tar or zip.",
+            "It needs the passphrase, and no agent. Exit code 6: the archive lacks some entries; they are listed."
+        },
+        footer = {
+            "",
+            "Example: holdfast cat db1:/etc/fstab --at yesterday",
+            "         holdfast cat db1:/etc --archive tar --store /mnt/disk > etc.tar"
+        })
+final class CatCommand extends BackupReadCommand {
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    /** The formats of {@code --archive}. */
+    enum Archive {
+        TAR,
+        ZIP
+    }
+
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BACKUP)
+    private String what = "";
+
+    @Option(names = "--at", paramLabel = "TIME", description = AT)
+    private @Nullable String at;
+
+    @Option(
+            names = "--archive",
+            paramLabel = "FORMAT",
+            description = "tar or zip. Needed for a folder.")
+    private @Nullable Archive archive;
+
+    @Override
+    void check(CommandOutput output) throws IOException {
+        if (output.isJson()) {
+            throw new CliException(
+                    ExitCode.USAGE, "cat prints a file's own bytes, not JSON.", "Omit --json.");
+        }
+        Path stdout = Path.of("/proc/self/fd/1");
+        if (archive != null
+                && Files.isSymbolicLink(stdout)
+                && Files.readSymbolicLink(stdout).toString().matches("/dev/(pts/|tty).*")) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "An archive is not written to a terminal.",
+                    "Redirect it: > FILE");
+        }
+    }
+
+    @Override
+    int run(BackupReader backups, CommandOutput output) throws IOException {
+        BackupSelection choice = choose(backups, what, at, output);
+        PieceReader piece = backups.open(choice.piece());
+        ManifestEntry entry =
+                BackupReader.entry(piece, choice.path()).orElseThrow(() -> notInBackup(choice));
+        // Unlike System.out, this stream reports a full disk.
+        OutputStream out =
+                new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
+        try {
+            int code = ExitCode.DONE;
+            if (archive == null) {
+                requireFile(entry, choice.absolutePath());
+                new FileContent(piece, entry).copyTo(out);
+            } else {
+                code =
+                        archive(
+                                archive == Archive.TAR ? new TarWriter(out) : new ZipWriter(out),
+                                piece,
+                                entry,
+                                choice,
+                                output);
+            }
+            out.flush();
+            return code;
+        } catch (StoreException e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The output is incomplete. " + ErrorText.of(e) + ".",
+                    "To get all that is intact, use holdfast extract.");
+        }
+    }
+
+    private static void requireFile(ManifestEntry entry, String path) {
+        switch (entry.type()) {
+            case FILE -> {}
+            case SYMLINK ->
+                    throw new CliException(
+                            ExitCode.USAGE,
+                            path
+                                    + " is a symbolic link to "
+                                    + PathEscaper.of(entry.linkTarget())
+                                    + ".",
+                            "Name the file that it points to.");
+            default ->
+                    throw new CliException(
+                            ExitCode.USAGE,
+                            path
+                                    + (entry.type() == ManifestEntry.Type.DIRECTORY
+                                            ? " is a folder."
+                                            : " is a special file."),
+                            "Add --archive tar or --archive zip.");
+        }
+    }
+
+    private static int archive(
+            ArchiveWriter<?> writer,
+            PieceReader piece,
+            ManifestEntry top,
+            BackupSelection choice,
+            CommandOutput output)
+            throws IOException {
+        String root = choice.piece().root();
+        byte[] name =
+                top.name().length > 0
+                        ? top.name()
+                        : root.substring(root.lastIndexOf('/') + 1).getBytes(UTF_8);
+        List<byte[]> skipped = new ArrayList<>();
+        long stripped = writer.write(piece, top, name, skipped::add);
+        skipped.forEach(path ->
+                output.note(
+                        "Skipped "
+                                + PathEscaper.of(path)
+                                + ": this format cannot hold a file of its type."));
+        if (stripped > 0) {
+            output.note(
+                    "The archive lacks the extended attributes, ACLs or flags of "
+                            + Counts.of(stripped, "file")
+                            + "; holdfast extract keeps them.");
+        }
+        return skipped.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
+    }
+}

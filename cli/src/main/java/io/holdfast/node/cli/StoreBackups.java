@@ -1,0 +1,223 @@
+package io.holdfast.node.cli;
+
+import com.google.common.base.Splitter;
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.folder.BucketRecovery;
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Protection;
+import io.holdfast.node.extract.StoreSet;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.StoreKeysFile;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.DomainKeyResource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The backups in bare stores. Without the cluster state, nothing is known of their expiry or of the other site. */
+final class StoreBackups implements BackupSource {
+    /** The state of a backup that was found in a store. */
+    private static final String STATE = "IN_STORE";
+
+    private final List<Path> folders = new ArrayList<>();
+    private final List<Path> temporary = new ArrayList<>();
+    private final List<String> damage = new ArrayList<>();
+    private final @Nullable Path mbr;
+    private final CommandOutput output;
+    private final StoreSet stores;
+    private final Map<UUID, PieceHeader> headers = new LinkedHashMap<>();
+
+    /** @param mbr for a store that has no keys of its own */
+    StoreBackups(List<String> named, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
+            throws IOException, InterruptedException {
+        this.mbr = mbr;
+        this.output = output;
+        try (CommandOutput.Progress progress = output.progress()) {
+            for (String store : named) {
+                progress.show("Reading the indexes of " + store);
+                folders.add(
+                        store.startsWith("s3://") ? fetch(bucket.settings(store)) : folder(store));
+            }
+            stores = new StoreSet(folders);
+            stores.backups(damage::add)
+                    .forEach(header -> headers.put(header.record().piece(), header));
+        } catch (IOException | RuntimeException e) {
+            deleteTemporary();
+            throw e;
+        }
+        damage.forEach(line -> output.note("Damage: " + line));
+    }
+
+    /** The folder that is named; or the store in it, when it is a node's folder or its data folder. */
+    static Path folder(String named) throws IOException {
+        Path folder = Path.of(named);
+        UnreadableFileExplainer.requireReadable(folder);
+        return Stream.of(folder, folder.resolve("store"), folder.resolve("data/store"))
+                .filter(candidate -> Files.isDirectory(candidate.resolve("packs")))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no store at " + named + ".",
+                                "Name the folder that has the file STORE and the folder packs; on a node, it is nodes/ID/data/store."));
+    }
+
+    /** The indexes of a bucket in a temporary folder; the frames are read from the bucket. */
+    private Path fetch(BucketSettings settings) throws IOException, InterruptedException {
+        Path folder = Files.createTempDirectory("holdfast-store-");
+        temporary.add(folder);
+        damage.addAll(
+                BucketRecovery.into(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
+                        .problems());
+        return folder;
+    }
+
+    /** Whether backups may be missing from {@link #all}. */
+    boolean isDamaged() {
+        return !damage.isEmpty();
+    }
+
+    @Override
+    public List<PieceView> all() {
+        return headers.values().stream().map(header -> view(header.record())).toList();
+    }
+
+    private static PieceView view(CatalogRecord record) {
+        return new PieceView(
+                record.piece(),
+                record.client(),
+                record.clientName(),
+                record.dataPiece(),
+                record.type(),
+                record.owner(),
+                new IdentifierView(record.location(), null, null, List.of()),
+                Moment.of(record.backupTimeMicros()),
+                null,
+                false,
+                record.sizeBytes(),
+                record.originCatalog(),
+                Protection.NOT_APPLICABLE,
+                null,
+                STATE,
+                List.of(),
+                record.optional());
+    }
+
+    /** The backups of the client with this name or id, newest first. @throws CliException when it has none */
+    List<PieceView> of(String client) {
+        List<PieceView> own = all().stream().filter(backup -> isOf(backup, client)).toList();
+        if (own.isEmpty()) {
+            throw notFound("of a client " + client);
+        }
+        return own;
+    }
+
+    private static boolean isOf(PieceView backup, String client) {
+        return backup.clientName().equals(client) || backup.client().toString().equals(client);
+    }
+
+    private static CliException notFound(String which) {
+        return new CliException(
+                ExitCode.FAILED,
+                "The store has no backup " + which + ".",
+                "See: holdfast backups --store DIR");
+    }
+
+    @Override
+    public BackupSelection find(String text, @Nullable String at) {
+        List<String> parts = Splitter.on(':').limit(2).splitToList(text);
+        String name = parts.getFirst();
+        String path = parts.size() == 1 ? "" : parts.getLast();
+        if (!BackupSelection.isIdPrefix(name)
+                || all().stream().anyMatch(backup -> isOf(backup, name))) {
+            return BackupSelection.newest(name, of(name).stream(), path, at, output::note);
+        }
+        PieceView backup =
+                BackupSelection.onlyOneBeginningWith(name, all().stream())
+                        .orElseThrow(() -> notFound(name + ", and no client of that name"));
+        return BackupSelection.named(backup, name, at).at(path);
+    }
+
+    @Override
+    public PieceHeader header(PieceView backup) {
+        return Objects.requireNonNull(headers.get(backup.piece()));
+    }
+
+    @Override
+    public FrameSource frames(PieceView backup) {
+        return stores;
+    }
+
+    @Override
+    public RecoveryKey unlock(UUID domain, char[] passphrase) throws IOException, WrongPassphrase {
+        for (Path folder : folders) {
+            Optional<byte[]> sealed =
+                    StoreKeysFile.read(folder, output::note)
+                            .flatMap(keys -> keys.recoveryKey(domain));
+            if (sealed.isPresent()) {
+                return RecoveryKey.open(domain, sealed.get(), passphrase);
+            }
+        }
+        if (mbr == null) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The store has no key of this backup: its file KEYS is missing, or no node newer than release 0.2 has opened it.",
+                    "Add --mbr FILE, a copy of any node's mbr.json.");
+        }
+        return fromClusterState(domain, mbr, passphrase);
+    }
+
+    private RecoveryKey fromClusterState(UUID domain, Path mbrFile, char[] passphrase)
+            throws IOException, WrongPassphrase {
+        try (UnlockedMbr keys =
+                UnlockedMbr.open(mbrFile, passphrase, InstantSource.system(), new SecureRandom())) {
+            RecoveryRunner runner =
+                    ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow();
+            for (Path folder : folders) {
+                for (DomainKeyResource key : runner.domainKeys(keys, folder, output::note)) {
+                    if (key.domain().equals(domain)) {
+                        return keys.open(key).recoveryKey();
+                    }
+                }
+            }
+        }
+        throw new CliException(
+                ExitCode.FAILED,
+                "The store has no key of this backup, neither in its file KEYS nor in RECORD.",
+                "Add another store of the cluster with --store.");
+    }
+
+    private void deleteTemporary() throws IOException {
+        for (Path folder : temporary) {
+            ClusterFolderLayout.delete(folder);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        stores.close();
+        deleteTemporary();
+    }
+}

@@ -1,0 +1,157 @@
+package io.holdfast.node.extract;
+
+import com.google.common.base.Splitter;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.node.api.PieceView;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The paths of a mount: {@code CLIENT/TIME/path}, where the path is the one on the client, and a link {@code CLIENT/latest}. Backups
+ * are opened when somebody looks into them. Not thread-safe.
+ */
+public final class BackupNamespace {
+    private static final String LATEST = "latest";
+    private static final int CACHED_PATHS = 100_000;
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT)
+                    .withZone(ZoneOffset.UTC);
+
+    /** Opens a backup; the caller of the namespace closes it. */
+    public interface Opener {
+        /** Called at most once for each that opens. */
+        PieceReader open(PieceView backup) throws IOException;
+    }
+
+    /** What a path names. */
+    sealed interface Item {}
+
+    /** A folder that no backup has: the top, a client, or one above a backup's source. */
+    record Folder(Instant time, Map<String, Item> items) implements Item {}
+
+    record Link(Instant time, String target) implements Item {}
+
+    /** An entry of a backup. */
+    record Stored(PieceReader piece, ManifestEntry entry) implements Item {}
+
+    /** The source of a backup that may not be open yet. */
+    private record Unopened(PieceView backup) implements Item {}
+
+    private final Opener opener;
+    private final Folder top;
+    private final Map<UUID, Stored> opened = new HashMap<>();
+
+    /** The kernel asks for each name of a folder that it has just listed. */
+    private final Cache<String, Item> recent =
+            CacheBuilder.newBuilder().maximumSize(CACHED_PATHS).build();
+
+    /** @param backups newest first */
+    public BackupNamespace(List<PieceView> backups, Instant now, Opener opener) {
+        this.opener = opener;
+        this.top = new Folder(now, new TreeMap<>());
+        Map<String, List<PieceView>> byClient =
+                backups.stream()
+                        .collect(Collectors.groupingBy(b -> b.clientName().replace('/', '_')));
+        byClient.forEach((client, own) -> top.items().put(client, clientFolder(own)));
+    }
+
+    private static Folder clientFolder(List<PieceView> backups) {
+        Folder client = new Folder(time(backups.getFirst()), new TreeMap<>());
+        for (PieceView backup : backups.reversed()) {
+            String name = TIME.format(time(backup));
+            name += client.items().containsKey(name) ? "_" + backup.piece() : "";
+            Item item = new Unopened(backup);
+            for (String above :
+                    Splitter.on('/').omitEmptyStrings().splitToList(backup.root()).reversed()) {
+                item = new Folder(time(backup), Map.of(above, item));
+            }
+            client.items().put(name, item);
+            if (!client.items().containsKey(LATEST)
+                    || (backup.lacks().isEmpty()
+                            && !backup.optional().containsKey("partial")
+                            && !backup.ending())) {
+                client.items().put(LATEST, new Link(time(backup), name));
+            }
+        }
+        return client;
+    }
+
+    private static Instant time(PieceView backup) {
+        return Instant.EPOCH.plus(backup.backupTime().micros(), ChronoUnit.MICROS);
+    }
+
+    /** @param path absolute, as the kernel gives it: without links, dots or a slash at its end */
+    Item lookup(String path) throws IOException {
+        if (path.equals("/") || path.isEmpty()) {
+            return top;
+        }
+        Item item = recent.getIfPresent(path);
+        if (item == null) {
+            int slash = path.lastIndexOf('/');
+            item = child(lookup(path.substring(0, slash)), path.substring(slash + 1));
+            recent.put(path, item);
+        }
+        return item;
+    }
+
+    private Item child(Item parent, String name) throws IOException {
+        if (parent instanceof Folder folder && folder.items().containsKey(name)) {
+            return opened(Objects.requireNonNull(folder.items().get(name)));
+        }
+        if (parent instanceof Stored(PieceReader piece, ManifestEntry folder)) {
+            for (byte[] reading : TextNames.readings(name)) {
+                Optional<ManifestEntry> found = piece.find(folder, reading);
+                if (found.isPresent()) {
+                    return new Stored(piece, found.get());
+                }
+            }
+        }
+        throw new NoSuchFileException(name);
+    }
+
+    private Item opened(Item item) throws IOException {
+        if (!(item instanceof Unopened(PieceView backup))) {
+            return item;
+        }
+        Stored root = opened.get(backup.piece());
+        if (root == null) {
+            PieceReader piece = opener.open(backup);
+            root = new Stored(piece, piece.root());
+            opened.put(backup.piece(), root);
+        }
+        return root;
+    }
+
+    /** The names in a folder. */
+    List<String> list(String path) throws IOException {
+        Item item = lookup(path);
+        if (item instanceof Folder folder) {
+            return List.copyOf(folder.items().keySet());
+        }
+        List<String> names = new ArrayList<>();
+        if (item instanceof Stored(PieceReader piece, ManifestEntry folder)) {
+            for (ManifestEntry entry : piece.entries(folder)) {
+                names.add(TextNames.of(entry.name()));
+                recent.put(path + "/" + names.getLast(), new Stored(piece, entry));
+            }
+        }
+        return names;
+    }
+}

@@ -1,0 +1,291 @@
+package io.holdfast.node.extract;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.ErrorText;
+import io.holdfast.node.extract.BackupNamespace.Folder;
+import io.holdfast.node.extract.BackupNamespace.Item;
+import io.holdfast.node.extract.BackupNamespace.Link;
+import io.holdfast.node.extract.BackupNamespace.Stored;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.cryptomator.jfuse.api.DirFiller;
+import org.cryptomator.jfuse.api.Errno;
+import org.cryptomator.jfuse.api.FileInfo;
+import org.cryptomator.jfuse.api.Fuse;
+import org.cryptomator.jfuse.api.FuseBuilder;
+import org.cryptomator.jfuse.api.FuseMountFailedException;
+import org.cryptomator.jfuse.api.FuseOperations;
+import org.cryptomator.jfuse.api.Stat;
+import org.jspecify.annotations.Nullable;
+
+/** Serves a {@link BackupNamespace} to the kernel, read-only, one request at a time. */
+public final class FuseFileSystem implements FuseOperations, AutoCloseable {
+    private static final List<String> LIBRARY_FOLDERS =
+            List.of(
+                    "/usr/lib/x86_64-linux-gnu",
+                    "/usr/lib/aarch64-linux-gnu",
+                    "/usr/lib64",
+                    "/usr/lib",
+                    "/lib64");
+
+    /** Files whose chunk offsets and last chunks are kept; each takes up to 40 MB. */
+    private static final int CACHED_FILES = 8;
+
+    private static final Duration UNMOUNT_POLL = Duration.ofMillis(500);
+
+    private final FuseBuilder builder = Fuse.builder();
+    private final BackupNamespace names;
+    private final Consumer<String> errors;
+    private final Cache<String, FileContent> files =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(CACHED_FILES).build();
+    private @Nullable Fuse fuse;
+
+    /** @param errors told why a request has failed; its caller sees only EIO */
+    public FuseFileSystem(BackupNamespace names, Consumer<String> errors) {
+        this.names = names;
+        this.errors = errors;
+    }
+
+    /** Where libfuse 3 is installed. */
+    public static Optional<Path> library() {
+        return LIBRARY_FOLDERS.stream()
+                .flatMap(folder ->
+                        Stream.of("3", "4").map(abi -> Path.of(folder, "libfuse3.so." + abi)))
+                .filter(Files::exists)
+                .findFirst();
+    }
+
+    /**
+     * Mounts, and returns once the folder shows the backups.
+     *
+     * @param allowOther whether other users may look, as far as the backed-up permissions let them
+     */
+    public void mount(Path folder, Path library, boolean allowOther) throws IOException {
+        builder.setLibraryPath(library.toString());
+        Fuse built = builder.build(this);
+        fuse = built;
+        String options =
+                "ro,nosuid,nodev,kernel_cache,entry_timeout=3600,attr_timeout=3600,fsname=holdfast";
+        try {
+            built.mount(
+                    "holdfast",
+                    folder,
+                    "-s",
+                    "-o",
+                    options + (allowOther ? ",allow_other,default_permissions" : ""));
+        } catch (FuseMountFailedException | IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Waits until somebody unmounts it. jfuse does not report that, so the folder's device is polled. */
+    public static void awaitUnmount(Path folder) throws IOException, InterruptedException {
+        while (!Files.getAttribute(folder, "unix:dev")
+                .equals(
+                        Files.getAttribute(
+                                Objects.requireNonNull(folder.getParent()), "unix:dev"))) {
+            Thread.sleep(UNMOUNT_POLL);
+        }
+    }
+
+    /** Unmounts. */
+    @Override
+    public synchronized void close() {
+        try {
+            if (fuse != null) {
+                fuse.close();
+            }
+        } catch (TimeoutException e) {
+            errors.accept("The mount is still in use; it ends with this process.");
+        }
+        fuse = null;
+    }
+
+    @Override
+    public Errno errno() {
+        return builder.errno();
+    }
+
+    @Override
+    public Set<FuseOperations.Operation> supportedOperations() {
+        return EnumSet.of(
+                FuseOperations.Operation.GET_ATTR,
+                FuseOperations.Operation.READ_DIR,
+                FuseOperations.Operation.READLINK,
+                FuseOperations.Operation.READ,
+                FuseOperations.Operation.GET_XATTR,
+                FuseOperations.Operation.LIST_XATTR);
+    }
+
+    private interface Handler {
+        int run() throws IOException;
+    }
+
+    /** An exception that left a callback would end the JVM. */
+    private int answer(String path, Handler handler) {
+        try {
+            return handler.run();
+        } catch (NoSuchFileException e) {
+            return -errno().enoent();
+        } catch (IOException | RuntimeException e) {
+            errors.accept(path + ": " + ErrorText.of(e));
+            return -errno().eio();
+        }
+    }
+
+    @Override
+    public int getattr(String path, Stat stat, @Nullable FileInfo info) {
+        return answer(
+                path,
+                () -> {
+                    fill(stat, names.lookup(path));
+                    return 0;
+                });
+    }
+
+    private static void fill(Stat stat, Item item) {
+        Instant time = Instant.EPOCH;
+        if (item instanceof Folder folder) {
+            stat.setMode(Stat.S_IFDIR | 0555);
+            time = folder.time();
+        } else if (item instanceof Link link) {
+            stat.setMode(Stat.S_IFLNK | 0777);
+            stat.setSize(link.target().length());
+            time = link.time();
+        } else if (item instanceof Stored(PieceReader _, ManifestEntry entry)) {
+            FileAttributes attributes = entry.attributes();
+            stat.setMode(ArchiveWriter.mode(entry));
+            stat.setUid(attributes.uid());
+            stat.setGid(attributes.gid());
+            stat.setSize(entry.size() + entry.linkTarget().length);
+            time =
+                    Instant.ofEpochSecond(
+                            Math.clamp(
+                                    attributes.modified().seconds(),
+                                    Instant.MIN.getEpochSecond(),
+                                    Instant.MAX.getEpochSecond()),
+                            attributes.modified().nanos());
+        }
+        // For a folder, 1 tells find(1) that the number of subfolders is unknown.
+        stat.setNLink((short) 1);
+        stat.mTime().set(time);
+        stat.cTime().set(time);
+        stat.aTime().set(time);
+    }
+
+    @Override
+    public int readdir(String path, DirFiller filler, long offset, FileInfo info, int flags) {
+        return answer(
+                path,
+                () -> {
+                    filler.fill(".");
+                    filler.fill("..");
+                    for (String name : names.list(path)) {
+                        filler.fill(name);
+                    }
+                    return 0;
+                });
+    }
+
+    @Override
+    public int readlink(String path, ByteBuffer into, long capacity) {
+        return answer(
+                path,
+                () -> {
+                    byte[] target =
+                            names.lookup(path) instanceof Link link
+                                    ? link.target().getBytes(UTF_8)
+                                    : stored(path).entry().linkTarget();
+                    into.put(target, 0, Math.min(target.length, into.remaining() - 1))
+                            .put((byte) 0);
+                    return 0;
+                });
+    }
+
+    @Override
+    public int read(String path, ByteBuffer into, long count, long offset, FileInfo info) {
+        return answer(
+                path,
+                () -> {
+                    FileContent content = files.getIfPresent(path);
+                    if (content == null) {
+                        Stored file = stored(path);
+                        content = new FileContent(file.piece(), file.entry());
+                        if (file.entry().content().size() > 1 || file.entry().size() > count) {
+                            files.put(path, content);
+                        }
+                    }
+                    content.read(offset, into);
+                    return into.position();
+                });
+    }
+
+    @Override
+    public int getxattr(String path, String name, ByteBuffer into) {
+        return answer(
+                path,
+                () -> {
+                    byte[] value = xattrs(path).get(new String(name.getBytes(UTF_8), ISO_8859_1));
+                    return value == null ? -errno().enodata() : sized(value, into);
+                });
+    }
+
+    @Override
+    public int listxattr(String path, ByteBuffer into) {
+        return answer(
+                path,
+                () ->
+                        sized(
+                                xattrs(path).keySet().stream()
+                                        .map(name -> name + '\0')
+                                        .collect(Collectors.joining())
+                                        .getBytes(ISO_8859_1),
+                                into));
+    }
+
+    private Map<String, byte[]> xattrs(String path) throws IOException {
+        return names.lookup(path) instanceof Stored stored
+                ? stored.entry().attributes().xattrs()
+                : Map.of();
+    }
+
+    /** An empty buffer asks for the size. */
+    private int sized(byte[] value, ByteBuffer into) {
+        if (into.capacity() > 0) {
+            if (into.remaining() < value.length) {
+                return -errno().erange();
+            }
+            into.put(value);
+        }
+        return value.length;
+    }
+
+    private Stored stored(String path) throws IOException {
+        if (names.lookup(path) instanceof Stored stored) {
+            return stored;
+        }
+        throw new NoSuchFileException(path);
+    }
+}

@@ -1,0 +1,103 @@
+package io.holdfast.node.extract;
+
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.folder.LegacyStoreDetector;
+import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.common.ErrorText;
+import io.holdfast.storage.client.FrameSink;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * The frames and backups of some stores, such as the disks of a pool or the stores of both sites. A frame is taken from the first
+ * store that has it whole. Nothing is written. Thread-safe.
+ */
+public final class StoreSet implements FrameSource, Closeable {
+    private final List<StoreReader> readers = new ArrayList<>();
+
+    /** Reads the indexes. @throws IOException when a folder is no store */
+    public StoreSet(List<Path> folders) throws IOException {
+        try {
+            for (Path folder : folders) {
+                LegacyStoreDetector.refuse(folder);
+                readers.add(new StoreReader(folder));
+            }
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    /**
+     * The headers of all backups, newest first. Where a job has left several, the earliest counts, as in a catalog.
+     *
+     * @param damage told of each pack or header that cannot be read, in a sentence
+     */
+    public List<PieceHeader> backups(Consumer<String> damage) {
+        Map<UUID, PieceHeader> found = new HashMap<>();
+        Set<ChunkId> ids = new LinkedHashSet<>();
+        for (StoreReader reader : readers) {
+            reader.damage().forEach(damage);
+            ids.addAll(reader.pieces());
+        }
+        for (ChunkId id : ids) {
+            try {
+                PieceHeader header = PieceHeader.parse(read(id));
+                if (!header.part()) {
+                    found.putIfAbsent(header.record().piece(), header);
+                }
+            } catch (StoreException e) {
+                damage.accept("The header of a backup cannot be read: " + ErrorText.of(e));
+            }
+        }
+        return found.values().stream()
+                .sorted(
+                        Comparator.comparingLong((PieceHeader h) -> h.record().backupTimeMicros())
+                                .thenComparing(h -> h.record().piece())
+                                .reversed())
+                .toList();
+    }
+
+    @Override
+    public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
+        for (ChunkId id : ids) {
+            sink.accept(id, read(id));
+        }
+    }
+
+    /** An error of a dying disk costs this frame alone. */
+    private byte[] read(ChunkId id) throws StoreException {
+        StoreException worst = null;
+        for (StoreReader reader : readers) {
+            try {
+                return reader.read(id);
+            } catch (StoreException.Missing e) {
+                worst = worst == null ? e : worst;
+            } catch (IOException e) {
+                worst = new StoreException.Corrupt(ErrorText.of(e));
+            }
+        }
+        throw Objects.requireNonNull(worst);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (StoreReader reader : readers) {
+            reader.close();
+        }
+    }
+}

@@ -1,0 +1,168 @@
+package io.holdfast.node.extract;
+
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
+import io.holdfast.agent.files.PathBytes;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Compares two trees of backups in order of names. A folder whose manifest node is the same in both is not read. */
+public final class TreeDiff {
+    private static final byte[] TOP = {};
+
+    /** How an entry differs. */
+    public enum Kind {
+        ADDED,
+        REMOVED,
+        /** In type, content or link target. */
+        CHANGED,
+        /** In mode, owner, time, flags or extended attributes alone. */
+        METADATA
+    }
+
+    /**
+     * One entry that differs.
+     *
+     * @param path below the compared folders; empty for these themselves
+     * @param before absent when it was added
+     * @param after absent when it was removed
+     */
+    @SuppressWarnings("ArrayRecordComponent") // paths are bytes
+    public record Change(
+            Kind kind,
+            byte[] path,
+            @Nullable ManifestEntry before,
+            @Nullable ManifestEntry after) {}
+
+    /** Takes the changes, a folder before what is in it. */
+    public interface Sink {
+        /** May throw to end the comparison. */
+        void accept(Change change) throws IOException;
+
+        /** The list of this folder cannot be read to its end; the comparison goes on behind it. */
+        void damaged(byte[] path, String why) throws IOException;
+    }
+
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Level(
+            byte[] path,
+            PeekingIterator<ManifestEntry> before,
+            PeekingIterator<ManifestEntry> after) {}
+
+    private final PieceReader older;
+    private final PieceReader newer;
+    private final Sink sink;
+    private final Deque<Level> levels = new ArrayDeque<>();
+
+    private TreeDiff(PieceReader older, PieceReader newer, Sink sink) {
+        this.older = older;
+        this.newer = newer;
+        this.sink = sink;
+    }
+
+    /** Compares an entry of each piece, and all below them; one that is absent counts as not there. */
+    public static void compare(
+            PieceReader older,
+            @Nullable ManifestEntry before,
+            PieceReader newer,
+            @Nullable ManifestEntry after,
+            Sink sink)
+            throws IOException {
+        new TreeDiff(older, newer, sink).run(before, after);
+    }
+
+    /** Reports an entry and all below it as added. */
+    public static void walk(PieceReader piece, ManifestEntry top, Sink sink) throws IOException {
+        compare(piece, null, piece, top, sink);
+    }
+
+    private void run(@Nullable ManifestEntry before, @Nullable ManifestEntry after)
+            throws IOException {
+        visit(TOP, before, after);
+        while (!levels.isEmpty()) {
+            Level level = levels.element();
+            ManifestEntry was;
+            ManifestEntry is;
+            try {
+                int order = order(level);
+                was = order <= 0 && level.before().hasNext() ? level.before().next() : null;
+                is = order >= 0 && level.after().hasNext() ? level.after().next() : null;
+            } catch (UncheckedIOException e) {
+                damaged(levels.pop().path(), Objects.requireNonNull(e.getCause()));
+                continue;
+            }
+            ManifestEntry either = is != null ? is : was;
+            if (either == null) {
+                levels.pop();
+            } else {
+                visit(PathBytes.join(level.path(), either.name()), was, is);
+            }
+        }
+    }
+
+    private static int order(Level level) {
+        return level.before().hasNext() && level.after().hasNext()
+                ? Arrays.compareUnsigned(level.before().peek().name(), level.after().peek().name())
+                : 0;
+    }
+
+    private void visit(byte[] path, @Nullable ManifestEntry was, @Nullable ManifestEntry is)
+            throws IOException {
+        Kind kind = kind(was, is);
+        if (kind != null) {
+            sink.accept(new Change(kind, path, was, is));
+        }
+        if (!subtree(was).equals(subtree(is))) {
+            try {
+                levels.push(new Level(path, entries(older, was), entries(newer, is)));
+            } catch (IOException e) {
+                damaged(path, e);
+            }
+        }
+    }
+
+    private void damaged(byte[] path, IOException e) throws IOException {
+        String why = PieceReader.damage(e);
+        if (why == null) {
+            throw e;
+        }
+        sink.damaged(path, why);
+    }
+
+    private static @Nullable Kind kind(@Nullable ManifestEntry was, @Nullable ManifestEntry is) {
+        if (was == null) {
+            return is == null ? null : Kind.ADDED;
+        }
+        if (is == null) {
+            return Kind.REMOVED;
+        }
+        if (was.type() != is.type()
+                || was.size() != is.size()
+                || was.contentId() != is.contentId()) {
+            return Kind.CHANGED;
+        }
+        return was.attributes().equals(is.attributes()) ? null : Kind.METADATA;
+    }
+
+    private static Optional<Reference> subtree(@Nullable ManifestEntry entry) {
+        return entry == null ? Optional.empty() : entry.subtree();
+    }
+
+    private static PeekingIterator<ManifestEntry> entries(
+            PieceReader piece, @Nullable ManifestEntry folder) throws IOException {
+        return Iterators.peekingIterator(
+                folder == null || folder.subtree().isEmpty()
+                        ? Collections.<ManifestEntry>emptyIterator()
+                        : piece.iterator(folder));
+    }
+}

@@ -1,0 +1,47 @@
+package io.holdfast.node.extract;
+
+import io.holdfast.chunk.ManifestEntry;
+import java.io.OutputStream;
+import java.nio.file.attribute.FileTime;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.Deflater;
+import org.apache.commons.compress.archivers.zip.ZipArchiveEntry;
+import org.apache.commons.compress.archivers.zip.ZipArchiveOutputStream;
+
+/** Writes zip: files, folders and symbolic links, with modes and times. */
+public final class ZipWriter extends ArchiveWriter<ZipArchiveEntry> {
+    /** Into {@code out}, which stays open. */
+    public ZipWriter(OutputStream out) {
+        super(stream(out));
+    }
+
+    private static ZipArchiveOutputStream stream(OutputStream out) {
+        ZipArchiveOutputStream zip = new ZipArchiveOutputStream(out);
+        zip.setLevel(Deflater.BEST_SPEED);
+        return zip;
+    }
+
+    @Override
+    boolean storesTargetAsContent() {
+        return true;
+    }
+
+    @Override
+    Optional<ZipArchiveEntry> header(byte[] path, ManifestEntry entry) {
+        boolean folder = entry.type() == ManifestEntry.Type.DIRECTORY;
+        boolean link = entry.type() == ManifestEntry.Type.SYMLINK;
+        if (!folder && !link && entry.type() != ManifestEntry.Type.FILE) {
+            return Optional.empty();
+        }
+        // Windows takes a backslash for a separator, with which a name could lead out of the
+        // target.
+        String name = TextNames.of(path).replace("\\", "%5C");
+        ZipArchiveEntry header = new ZipArchiveEntry(name + (folder ? "/" : ""));
+        header.setUnixMode(mode(entry));
+        header.setSize(link ? entry.linkTarget().length : entry.size());
+        header.setLastModifiedTime(
+                FileTime.from(entry.attributes().modified().seconds(), TimeUnit.SECONDS));
+        return Optional.of(header);
+    }
+}

@@ -1,0 +1,112 @@
+package io.holdfast.node.extract;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Timestamp;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class TreeDiffTest {
+    private final MemoryPiece memory = new MemoryPiece();
+
+    private static List<String> diff(PieceReader older, PieceReader newer) throws IOException {
+        List<String> lines = new ArrayList<>();
+        TreeDiff.compare(
+                older,
+                older.root(),
+                newer,
+                newer.root(),
+                new TreeDiff.Sink() {
+                    @Override
+                    public void accept(TreeDiff.Change change) {
+                        lines.add(change.kind() + " " + new String(change.path(), UTF_8));
+                    }
+
+                    @Override
+                    public void damaged(byte[] path, String why) {
+                        lines.add("DAMAGED " + new String(path, UTF_8));
+                    }
+                });
+        return lines;
+    }
+
+    private ManifestEntry large(String name) throws IOException {
+        return memory.folder(
+                name,
+                IntStream.range(10_000, 19_000)
+                        .mapToObj(n -> memory.file("f" + n, "same"))
+                        .toArray(ManifestEntry[]::new));
+    }
+
+    @Test
+    void namesEachKindOfChangeInOrder() throws IOException {
+        ManifestEntry mode = memory.file("mode", "m");
+        FileAttributes secret =
+                new FileAttributes(
+                        0600, 0, 0, "root", "root", new Timestamp(0, 0), 0, new TreeMap<>());
+        PieceReader older =
+                memory.open(
+                        memory.file("edited", "one"),
+                        memory.folder("gone", memory.file("inner", "i")),
+                        mode,
+                        memory.file("same", "s"),
+                        memory.file("type", "t"));
+        PieceReader newer =
+                memory.open(
+                        memory.file("added", "a"),
+                        memory.file("edited", "two"),
+                        ManifestEntry.file(mode.name(), secret, 1, 0, mode.content()),
+                        memory.file("same", "s"),
+                        memory.folder("type", memory.file("inner", "i")));
+
+        assertThat(diff(older, newer))
+                .containsExactly(
+                        "ADDED added",
+                        "CHANGED edited",
+                        "REMOVED gone",
+                        "REMOVED gone/inner",
+                        "METADATA mode",
+                        "CHANGED type",
+                        "ADDED type/inner");
+    }
+
+    @Test
+    void readsNoFolderThatIsTheSameInBoth() throws IOException {
+        ManifestEntry same = large("same");
+        PieceReader older = memory.open(memory.file("a", "1"), same);
+        PieceReader newer = memory.open(memory.file("a", "2"), same);
+
+        assertThat(diff(older, newer)).containsExactly("CHANGED a");
+        assertThat(memory.reads).as("the root node and the top folder of each").isEqualTo(4);
+    }
+
+    @Test
+    void goesOnBehindAFolderThatIsLost() throws IOException {
+        ManifestEntry lost = memory.folder("lost", memory.file("inner", "i"));
+        memory.frames.remove(lost.subtree().orElseThrow().id());
+
+        assertThat(diff(memory.open(), memory.open(lost, memory.file("next", "n"))))
+                .containsExactly("ADDED lost", "DAMAGED lost", "ADDED next");
+    }
+
+    @Test
+    void aLookupInALargeFolderReadsOnePartOfIt() throws IOException {
+        ManifestEntry folder = large("large");
+        PieceReader piece = memory.open(folder);
+        for (int n = 9_990; n < 19_010; n += 97) {
+            memory.reads = 0;
+            assertThat(piece.find(folder, ("f" + n).getBytes(UTF_8)).isPresent())
+                    .as("f" + n)
+                    .isEqualTo(n >= 10_000 && n < 19_000);
+            assertThat(memory.reads).as("the index and one part").isEqualTo(2);
+        }
+    }
+}
