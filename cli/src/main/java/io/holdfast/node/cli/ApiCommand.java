@@ -12,10 +12,22 @@ abstract class ApiCommand implements Callable<Integer> {
     @Spec CommandSpec spec = CommandSpec.create();
 
     @Override
-    public Integer call() throws Exception {
+    public final Integer call() throws Exception {
+        if (readsBackupsItself()) {
+            return runItself(output());
+        }
         try (ClusterClient cluster = connect()) {
             return run(cluster, output().withOneSite(cluster::hasOneSite));
         }
+    }
+
+    /** Whether the options ask for {@link #runItself}, which may need no cluster. */
+    boolean readsBackupsItself() {
+        return false;
+    }
+
+    int runItself(CommandOutput output) throws Exception {
+        throw new UnsupportedOperationException();
     }
 
     /** Connects to the cluster with the operator's identity. */

@@ -34,15 +34,29 @@ abstract class BackupReadCommand implements Callable<Integer> {
     @Option(names = "--mbr", paramLabel = "FILE", description = MBR)
     private @Nullable Path mbr;
 
-    @Mixin private CommonOptions options = new CommonOptions();
+    @Mixin private ContextOption options = new ContextOption();
     @Spec private CommandSpec spec = CommandSpec.create();
+
+    /** One whose result is no file's content. */
+    abstract static class WithJson extends BackupReadCommand {
+        @Option(names = "--json", description = "Print only one JSON value on stdout.")
+        private boolean json;
+
+        @Override
+        boolean json() {
+            return json;
+        }
+    }
+
+    boolean json() {
+        return false;
+    }
 
     @Override
     public final Integer call() throws Exception {
         CommandOutput output =
-                new CommandOutput(
-                        spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
-        check(output);
+                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json());
+        check();
         try (BackupReader backups = new BackupReader(source(output), passphraseFile)) {
             return run(backups, output);
         } catch (UncheckedIOException e) {
@@ -58,7 +72,7 @@ abstract class BackupReadCommand implements Callable<Integer> {
     }
 
     /** Refuses what is wrong with the command line, before a store is read or the passphrase asked for. */
-    void check(CommandOutput output) throws IOException {}
+    void check() throws IOException {}
 
     /** Runs the command and returns its exit code. */
     abstract int run(BackupReader backups, CommandOutput output) throws Exception;
@@ -76,6 +90,6 @@ abstract class BackupReadCommand implements Callable<Integer> {
         return new CliException(
                 ExitCode.FAILED,
                 choice.absolutePath() + " is not in backup " + choice.piece().piece() + ".",
-                "Choose another backup with --at, or list this one with holdfast ls.");
+                "Choose another backup with --at, or list this one; see: holdfast ls --help");
     }
 }

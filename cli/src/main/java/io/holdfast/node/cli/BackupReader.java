@@ -90,7 +90,7 @@ final class BackupReader implements Closeable {
                                         "That is more than "
                                                 + CliFormat.count(MOST_LISTED)
                                                 + " entries.",
-                                        "Name a folder below it, or use holdfast mount.");
+                                        "Name a folder below it, or see: holdfast mount --help");
                             }
                             entries.add(view(entry));
                         })

@@ -37,13 +37,15 @@ final class BackupsCommand extends ApiCommand {
     @Mixin private StoreOptions stores = new StoreOptions();
 
     @Override
-    public Integer call() throws Exception {
-        if (!stores.isGiven()) {
-            return super.call();
-        }
-        try (StoreBackups store = stores.open(null, output())) {
+    boolean readsBackupsItself() {
+        return stores.isGiven();
+    }
+
+    @Override
+    int runItself(CommandOutput output) throws Exception {
+        try (StoreBackups store = stores.open(null, output)) {
             List<PieceView> all = client == null ? store.all() : store.of(client);
-            showStored(all.stream().limit(Math.max(1, limit)).toList(), all.size(), output());
+            showStored(all.stream().limit(Math.max(1, limit)).toList(), all.size(), output);
             return store.isDamaged() ? ExitCode.INCOMPLETE : ExitCode.DONE;
         }
     }

@@ -12,6 +12,7 @@ import io.holdfast.node.extract.ArchiveWriter;
 import io.holdfast.node.extract.FileContent;
 import io.holdfast.node.extract.TarWriter;
 import io.holdfast.node.extract.ZipWriter;
+import io.holdfast.standard.Letters;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -44,7 +45,12 @@ final class CatCommand extends BackupReadCommand {
     /** The formats of {@code --archive}. */
     enum Archive {
         TAR,
-        ZIP
+        ZIP;
+
+        @Override
+        public String toString() {
+            return Letters.lower(name());
+        }
     }
 
     @Parameters(index = "0", paramLabel = "BACKUP", description = BACKUP)
@@ -60,11 +66,7 @@ final class CatCommand extends BackupReadCommand {
     private @Nullable Archive archive;
 
     @Override
-    void check(CommandOutput output) throws IOException {
-        if (output.isJson()) {
-            throw new CliException(
-                    ExitCode.USAGE, "cat prints a file's own bytes, not JSON.", "Omit --json.");
-        }
+    void check() throws IOException {
         Path stdout = Path.of("/proc/self/fd/1");
         if (archive != null
                 && Files.isSymbolicLink(stdout)
@@ -105,7 +107,7 @@ final class CatCommand extends BackupReadCommand {
             throw new CliException(
                     ExitCode.FAILED,
                     "The output is incomplete. " + ErrorText.of(e) + ".",
-                    "To get all that is intact, use holdfast extract.");
+                    "To get all that is intact, see: holdfast extract --help");
         }
     }
 
@@ -154,7 +156,7 @@ final class CatCommand extends BackupReadCommand {
             output.note(
                     "The archive lacks the extended attributes, ACLs or flags of "
                             + Counts.of(stripped, "file")
-                            + "; holdfast extract keeps them.");
+                            + ". To keep them, see: holdfast extract --help");
         }
         return skipped.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }

@@ -70,15 +70,17 @@ final class LsCommand extends ApiCommand {
     private @Nullable Path mbr;
 
     @Override
-    public Integer call() throws Exception {
-        if (!withoutAgent && !stores.isGiven()) {
-            return super.call();
-        }
+    boolean readsBackupsItself() {
+        return withoutAgent || stores.isGiven();
+    }
+
+    @Override
+    int runItself(CommandOutput output) throws Exception {
         BackupSource source =
-                stores.isGiven() ? stores.open(mbr, output()) : new ClusterBackups(connect());
+                stores.isGiven() ? stores.open(mbr, output) : new ClusterBackups(connect());
         try (BackupReader backups = new BackupReader(source, passphraseFile)) {
             BackupSelection choice = source.find(what, at);
-            show(backups.list(choice.piece(), path(choice), recursive), path(choice), output());
+            show(backups.list(choice.piece(), path(choice), recursive), path(choice), output);
             return ExitCode.DONE;
         }
     }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
             "Example: holdfast mount /mnt/backups",
             "         holdfast mount /mnt/backups --store /mnt/disk"
         })
-final class MountCommand extends BackupReadCommand {
+final class MountCommand extends BackupReadCommand.WithJson {
     @Parameters(index = "0", paramLabel = "DIR", description = "An empty folder.")
     private Path folder = Path.of("");
 
@@ -49,11 +49,11 @@ final class MountCommand extends BackupReadCommand {
                         new CliException(
                                 ExitCode.FAILED,
                                 "This machine has no FUSE: libfuse3 or /dev/fuse is missing.",
-                                "Install the package fuse3; in a container, add the device. Or use holdfast extract."));
+                                "Install the package fuse3; in a container, add the device. Without it: holdfast extract --help"));
     }
 
     @Override
-    void check(CommandOutput output) throws IOException {
+    void check() throws IOException {
         var _ = library();
         if (!Files.isDirectory(folder) || ClusterFolderLayout.isOccupied(folder)) {
             throw new CliException(
