@@ -130,7 +130,8 @@ class ExtractIT {
                         "+  /docs/new\nM  /docs/note.txt\n-  /many/0007\n1 added (4 B), 1 removed (7 B), 1 changed (37 B), 3 with");
         assertThat(sh(0, "holdfast ls --no-agent crit:$S/docs" + PASSPHRASE))
                 .contains("docs/report.txt");
-        cluster.await(() -> cluster.says(0, "audit", "list"), log -> log.contains("open piece"));
+        cluster.await(
+                () -> cluster.says(0, "audit", "list"), log -> log.contains("open piece " + first));
     }
 
     @Test

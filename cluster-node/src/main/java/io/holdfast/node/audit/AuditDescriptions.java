@@ -53,6 +53,7 @@ final class AuditDescriptions {
                     Map.entry("ackPolicy", "set ack policy"),
                     Map.entry("ls", "list files"),
                     Map.entry("sealedPiece", "open piece"),
+                    Map.entry("frames", "read frames"),
                     Map.entry("auditPart", "export audit log"),
                     Map.entry("putAccount", "set account"),
                     Map.entry("judge", "judge restore test"),

@@ -23,7 +23,10 @@ public final class AuditInterceptor {
     private static final Set<String> READS = Set.of("forecast", "uploadPackage");
 
     /** Reads of which a refusal for lack of rights is noted. */
-    private static final Set<String> GUARDED = Set.of("ls", "sealedPiece", "auditPart");
+    private static final Set<String> GUARDED = Set.of("ls", "frames", "auditPart");
+
+    /** The read that gives a backup's key to whoever has the passphrase. It is audited like a restore. */
+    private static final String OPENS = "sealedPiece";
 
     /** Every node does its share of these; the one that was asked notes them. */
     private static final Set<String> AT_EVERY_NODE = Set.of("testAlert", "renewCertificates");
@@ -55,7 +58,8 @@ public final class AuditInterceptor {
                 || (caller.forwardedBy() != null && AT_EVERY_NODE.contains(call.name()))) {
             return call.on(inner);
         }
-        if (call.route().startsWith("GET ") || READS.contains(call.name())) {
+        if ((call.route().startsWith("GET ") && !call.name().equals(OPENS))
+                || READS.contains(call.name())) {
             return read(call, caller);
         }
         if (!(call.argument() instanceof Requests.Verify verify)) {
