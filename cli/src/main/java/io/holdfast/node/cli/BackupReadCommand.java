@@ -90,6 +90,6 @@ abstract class BackupReadCommand implements Callable<Integer> {
         return new CliException(
                 ExitCode.FAILED,
                 choice.absolutePath() + " is not in backup " + choice.piece().piece() + ".",
-                "Choose another backup with --at, or list this one; see: holdfast ls --help");
+                "Choose another backup, or list this one; see: holdfast ls --help");
     }
 }

@@ -39,6 +39,7 @@ final class BackupReader implements Closeable {
     private final BackupSource source;
     private final @Nullable Path passphraseFile;
     private final Map<UUID, RecoveryKey> keys = new HashMap<>();
+    private final Map<UUID, Unlocked> unlocked = new HashMap<>();
     private final List<PieceReader> opened = new ArrayList<>();
     private char @Nullable [] passphrase;
 
@@ -56,6 +57,15 @@ final class BackupReader implements Closeable {
     record Unlocked(ChunkId header, PieceKey key, JobStorage storage) {}
 
     Unlocked unlock(PieceView backup) throws IOException {
+        Unlocked known = unlocked.get(backup.piece());
+        if (known == null) {
+            known = decryptRootKey(backup);
+            unlocked.put(backup.piece(), known);
+        }
+        return known;
+    }
+
+    private Unlocked decryptRootKey(PieceView backup) throws IOException {
         PieceHeader header = source.header(backup);
         try {
             Reference root = header.recover(key(header).privateKey());
@@ -71,18 +81,18 @@ final class BackupReader implements Closeable {
 
     /** Closed with this. */
     PieceReader open(PieceView backup) throws IOException {
-        Unlocked unlocked = unlock(backup);
-        opened.add(PieceReader.open(unlocked.storage(), unlocked.key(), unlocked.header()));
+        Unlocked piece = unlock(backup);
+        opened.add(PieceReader.open(piece.storage(), piece.key(), piece.header()));
         return opened.getLast();
     }
 
     /** What an agent would list of a backup. */
     List<EntryView> list(PieceView backup, String path, boolean recursive) throws IOException {
-        Unlocked unlocked = unlock(backup);
+        Unlocked piece = unlock(backup);
         List<EntryView> entries = new ArrayList<>();
         new PieceListingJob(
-                        unlocked.key(),
-                        unlocked.storage(),
+                        piece.key(),
+                        piece.storage(),
                         entry -> {
                             if (entries.size() == MOST_LISTED) {
                                 throw new CliException(
@@ -94,7 +104,7 @@ final class BackupReader implements Closeable {
                             }
                             entries.add(view(entry));
                         })
-                .run(unlocked.header(), path, recursive);
+                .run(piece.header(), path, recursive);
         return entries;
     }
 

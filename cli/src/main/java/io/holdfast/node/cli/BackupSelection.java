@@ -333,7 +333,11 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                                 + CliFormat.time(newer.backupTime())
                                 + ", id "
                                 + newer.piece()
-                                + ", is skipped: it is incomplete. To restore from it, name its id."));
+                                + ", is skipped: "
+                                + (newer.lacks().isEmpty()
+                                        ? "it is only of " + String.join(", ", newer.sources())
+                                        : "it is incomplete")
+                                + ". To restore from it, name its id."));
     }
 
     /** The named source that is meant; empty when files are. */

@@ -88,6 +88,14 @@ final class DiffCommand extends BackupReadCommand.WithJson {
                             + ".",
                     "Name a path that both have: CLIENT:/PATH.");
         }
+        if (older.piece().piece().equals(newer.piece().piece())) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "There is nothing to compare: both are the backup of "
+                            + describe(newer.piece())
+                            + ".",
+                    "Give an earlier time or another id with --from.");
+        }
         output.note("From " + describe(older.piece()) + " to " + describe(newer.piece()) + ".");
         PieceReader one = backups.open(older.piece());
         PieceReader other = backups.open(newer.piece());

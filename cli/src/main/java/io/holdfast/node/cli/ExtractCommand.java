@@ -112,7 +112,7 @@ final class ExtractCommand extends BackupReadCommand.WithJson {
                         done.kept(),
                         done.errors(),
                         done.warnings()),
-                "Extracted %s (%s) to %s%s%s."
+                "Extracted %s (%s of data) to %s%s%s."
                         .formatted(
                                 Counts.of(done.files(), "file"),
                                 CliFormat.bytes(done.bytes()),

@@ -40,7 +40,9 @@ final class PassphraseReader {
             throw new CliException(
                     ExitCode.USAGE,
                     "The passphrase has fewer than " + MIN_CHARS + " characters.",
-                    "Choose a longer one: it opens every backup.");
+                    isNew
+                            ? "Choose a longer one: it opens every backup."
+                            : "Use the passphrase that init was given.");
         }
         String visible = Letters.normal(line, Normalizer.Form.NFC).stripTrailing();
         return Stream.concat(

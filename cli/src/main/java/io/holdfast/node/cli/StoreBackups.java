@@ -41,6 +41,8 @@ final class StoreBackups implements BackupSource {
     /** The state of a backup that was found in a store. */
     private static final String STATE = "IN_STORE";
 
+    private static final String SEE_BACKUPS = "See: holdfast backups --store DIR";
+
     private final List<Path> folders = new ArrayList<>();
     private final List<Path> temporary = new ArrayList<>();
     private final List<String> damage = new ArrayList<>();
@@ -140,9 +142,7 @@ final class StoreBackups implements BackupSource {
 
     private static CliException notFound(String which) {
         return new CliException(
-                ExitCode.FAILED,
-                "The store has no backup " + which + ".",
-                "See: holdfast backups --store DIR");
+                ExitCode.FAILED, "The store has no backup " + which + ".", SEE_BACKUPS);
     }
 
     @Override
@@ -152,7 +152,14 @@ final class StoreBackups implements BackupSource {
         String path = parts.size() == 1 ? "" : parts.getLast();
         if (!BackupSelection.isIdPrefix(name)
                 || all().stream().anyMatch(backup -> isOf(backup, name))) {
-            return BackupSelection.newest(name, of(name).stream(), path, at, output::note);
+            try {
+                return BackupSelection.newest(name, of(name).stream(), path, at, output::note);
+            } catch (CliException e) {
+                throw e.exitCode() == ExitCode.FAILED
+                        ? new CliException(
+                                ExitCode.FAILED, String.valueOf(e.getMessage()), SEE_BACKUPS)
+                        : e;
+            }
         }
         PieceView backup =
                 BackupSelection.onlyOneBeginningWith(name, all().stream())

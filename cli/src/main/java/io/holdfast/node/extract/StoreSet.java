@@ -4,16 +4,20 @@ import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.folder.BucketSettingsFile;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.common.ErrorText;
 import io.holdfast.storage.client.FrameSink;
 import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +32,7 @@ import java.util.function.Consumer;
  */
 public final class StoreSet implements FrameSource, Closeable {
     private final List<StoreReader> readers = new ArrayList<>();
+    private final Set<StoreReader> withBucket = new HashSet<>();
 
     /** Reads the indexes. @throws IOException when a folder is no store */
     public StoreSet(List<Path> folders) throws IOException {
@@ -35,6 +40,9 @@ public final class StoreSet implements FrameSource, Closeable {
             for (Path folder : folders) {
                 LegacyStoreDetector.refuse(folder);
                 readers.add(new StoreReader(folder));
+                if (BucketSettingsFile.settings(folder).isPresent()) {
+                    withBucket.add(readers.getLast());
+                }
             }
         } catch (IOException | RuntimeException e) {
             close();
@@ -47,7 +55,7 @@ public final class StoreSet implements FrameSource, Closeable {
      *
      * @param damage told of each pack or header that cannot be read, in a sentence
      */
-    public List<PieceHeader> backups(Consumer<String> damage) {
+    public List<PieceHeader> backups(Consumer<String> damage) throws IOException {
         Map<UUID, PieceHeader> found = new HashMap<>();
         Set<ChunkId> ids = new LinkedHashSet<>();
         for (StoreReader reader : readers) {
@@ -79,16 +87,21 @@ public final class StoreSet implements FrameSource, Closeable {
         }
     }
 
-    /** An error of a dying disk costs this frame alone. */
-    private byte[] read(ChunkId id) throws StoreException {
-        StoreException worst = null;
+    /** An error of a dying disk costs this frame alone. A bucket that does not answer is no damage, and ends the reading. */
+    private byte[] read(ChunkId id) throws IOException {
+        IOException worst = null;
         for (StoreReader reader : readers) {
             try {
                 return reader.read(id);
             } catch (StoreException.Missing e) {
                 worst = worst == null ? e : worst;
-            } catch (IOException e) {
+            } catch (StoreException | NoSuchFileException | EOFException e) {
                 worst = new StoreException.Corrupt(ErrorText.of(e));
+            } catch (IOException e) {
+                worst =
+                        withBucket.contains(reader)
+                                ? e
+                                : new StoreException.Corrupt(ErrorText.of(e));
             }
         }
         throw Objects.requireNonNull(worst);

@@ -6,8 +6,10 @@ import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /** Compares two trees of backups in order of names. A folder whose manifest node is the same in both is not read. */
 public final class TreeDiff {
     private static final byte[] TOP = {};
+
+    /** The largest file that may share a chunk. */
+    private static final int SHARED_BYTES = 1024;
 
     /** How an entry differs. */
     public enum Kind {
@@ -139,19 +144,39 @@ public final class TreeDiff {
         sink.damaged(path, why);
     }
 
-    private static @Nullable Kind kind(@Nullable ManifestEntry was, @Nullable ManifestEntry is) {
+    private @Nullable Kind kind(@Nullable ManifestEntry was, @Nullable ManifestEntry is)
+            throws IOException {
         if (was == null) {
             return is == null ? null : Kind.ADDED;
         }
         if (is == null) {
             return Kind.REMOVED;
         }
-        if (was.type() != is.type()
-                || was.size() != is.size()
-                || was.contentId() != is.contentId()) {
+        if (was.type() != is.type() || was.size() != is.size() || !hasSameContent(was, is)) {
             return Kind.CHANGED;
         }
         return was.attributes().equals(is.attributes()) ? null : Kind.METADATA;
+    }
+
+    /** Release 0.2 gave no digest to a file in a shared chunk, whose id changes with its neighbours. Such files are read. */
+    private boolean hasSameContent(ManifestEntry was, ManifestEntry is) throws IOException {
+        if (was.contentId() == is.contentId()) {
+            return true;
+        }
+        if (is.size() == 0 || is.size() > SHARED_BYTES || (was.digest() != 0 && is.digest() != 0)) {
+            return false;
+        }
+        try {
+            return Arrays.equals(content(older, was), content(newer, is));
+        } catch (StoreException e) {
+            return false; // not known to be the same
+        }
+    }
+
+    private static byte[] content(PieceReader piece, ManifestEntry file) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
+        new FileContent(piece, file).read(0, bytes);
+        return bytes.array();
     }
 
     private static Optional<Reference> subtree(@Nullable ManifestEntry entry) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -82,10 +83,23 @@ class TreeDiffTest {
     void readsNoFolderThatIsTheSameInBoth() throws IOException {
         ManifestEntry same = large("same");
         PieceReader older = memory.open(memory.file("a", "1"), same);
-        PieceReader newer = memory.open(memory.file("a", "2"), same);
+        PieceReader newer = memory.open(memory.file("a", "22"), same);
 
         assertThat(diff(older, newer)).containsExactly("CHANGED a");
         assertThat(memory.reads).as("the root node and the top folder of each").isEqualTo(4);
+    }
+
+    private PieceReader sharingAChunk(String content) throws IOException {
+        List<Reference> chunk = List.of(memory.chunk(content.getBytes(UTF_8)));
+        return memory.open(
+                ManifestEntry.file(new byte[] {'a'}, MemoryPiece.PLAIN, 3, 0, List.of(), chunk, 0),
+                ManifestEntry.file(new byte[] {'b'}, MemoryPiece.PLAIN, 3, 0, List.of(), chunk, 3));
+    }
+
+    @Test
+    void aFileWithoutADigestHasNotChangedWithItsNeighbour() throws IOException {
+        assertThat(diff(sharingAChunk("onetwo"), sharingAChunk("onesix")))
+                .containsExactly("CHANGED b");
     }
 
     @Test
