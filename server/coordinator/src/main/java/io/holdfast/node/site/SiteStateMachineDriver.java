@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.common.ErrorText;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
@@ -63,6 +64,8 @@ import org.slf4j.LoggerFactory;
 public final class SiteStateMachineDriver implements AutoCloseable {
     /** How often the other nodes are asked, and time is told to the machine. */
     static final Duration ROUND = Duration.ofMillis(300);
+
+    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
 
     private static final long LONG_AGO = Duration.ofDays(1).toNanos();
     private static final Logger LOG = LoggerFactory.getLogger(SiteStateMachineDriver.class);
@@ -728,6 +731,10 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         }
         if (watcher != null) {
             watcher.interrupt();
+        }
+        // It may be saving the role, which must not outlast this.
+        if (decider != null && !decider.equals(Thread.currentThread())) {
+            Uninterruptibles.joinUninterruptibly(decider, CLOSE_PATIENCE);
         }
     }
 }
