@@ -80,6 +80,8 @@ class ExtractIT {
                 .hasSameBinaryContentAs(cluster.source.resolve("docs/note.txt"));
         assertThat(sh(0, "holdfast ls crit:$S/docs" + DISK))
                 .contains("-rw-------", "docs/note.txt");
+        assertThat(sh(0, "holdfast cat crit:$S/docs/new --json" + DISK))
+                .contains("\"base64\" : \"bmV3Cg==\"");
         assertThat(sh(1, "holdfast extract crit:$S/docs/none --target here" + DISK))
                 .contains("docs/none is not in backup");
     }

@@ -34,29 +34,15 @@ abstract class BackupReadCommand implements Callable<Integer> {
     @Option(names = "--mbr", paramLabel = "FILE", description = MBR)
     private @Nullable Path mbr;
 
-    @Mixin private ContextOption options = new ContextOption();
+    @Mixin private CommonOptions options = new CommonOptions();
     @Spec private CommandSpec spec = CommandSpec.create();
-
-    /** One whose result is no file's content. */
-    abstract static class WithJson extends BackupReadCommand {
-        @Option(names = "--json", description = "Print only one JSON value on stdout.")
-        private boolean json;
-
-        @Override
-        boolean json() {
-            return json;
-        }
-    }
-
-    boolean json() {
-        return false;
-    }
 
     @Override
     public final Integer call() throws Exception {
         CommandOutput output =
-                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json());
-        check();
+                new CommandOutput(
+                        spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
+        check(output);
         try (BackupReader backups = new BackupReader(source(output), passphraseFile)) {
             return run(backups, output);
         } catch (UncheckedIOException e) {
@@ -72,7 +58,7 @@ abstract class BackupReadCommand implements Callable<Integer> {
     }
 
     /** Refuses what is wrong with the command line, before a store is read or the passphrase asked for. */
-    void check() throws IOException {}
+    void check(CommandOutput output) throws IOException {}
 
     /** Runs the command and returns its exit code. */
     abstract int run(BackupReader backups, CommandOutput output) throws Exception;

@@ -18,10 +18,13 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -41,6 +44,7 @@ import picocli.CommandLine.Parameters;
         })
 final class CatCommand extends BackupReadCommand {
     private static final int BUFFER_BYTES = 64 << 10;
+    private static final int MOST_JSON_BYTES = 16_000_000;
 
     /** The formats of {@code --archive}. */
     enum Archive {
@@ -66,7 +70,13 @@ final class CatCommand extends BackupReadCommand {
     private @Nullable Archive archive;
 
     @Override
-    void check() throws IOException {
+    void check(CommandOutput output) throws IOException {
+        if (archive != null && output.isJson()) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--archive and --json cannot be combined.",
+                    "Omit one of them.");
+        }
         Path stdout = Path.of("/proc/self/fd/1");
         if (archive != null
                 && Files.isSymbolicLink(stdout)
@@ -84,6 +94,10 @@ final class CatCommand extends BackupReadCommand {
         PieceReader piece = backups.open(choice.piece());
         ManifestEntry entry =
                 BackupReader.entry(piece, choice.path()).orElseThrow(() -> notInBackup(choice));
+        if (output.isJson()) {
+            output.result(printed(piece, entry, choice), "");
+            return ExitCode.DONE;
+        }
         // Unlike System.out, this stream reports a full disk.
         OutputStream out =
                 new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
@@ -109,6 +123,30 @@ final class CatCommand extends BackupReadCommand {
                     "The output is incomplete. " + ErrorText.of(e) + ".",
                     "To get all that is intact, see: holdfast extract --help");
         }
+    }
+
+    /** The result of {@code --json}. */
+    record Printed(UUID backup, String path, long size, String base64) {}
+
+    private static Printed printed(PieceReader piece, ManifestEntry file, BackupSelection choice)
+            throws IOException {
+        requireFile(file, choice.absolutePath());
+        if (file.size() > MOST_JSON_BYTES) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    choice.absolutePath()
+                            + " is larger than "
+                            + CliFormat.bytes(MOST_JSON_BYTES)
+                            + ", too large for JSON.",
+                    "Omit --json.");
+        }
+        ByteBuffer content = ByteBuffer.allocate((int) file.size());
+        new FileContent(piece, file).read(0, content);
+        return new Printed(
+                choice.piece().piece(),
+                choice.absolutePath(),
+                file.size(),
+                Base64.getEncoder().encodeToString(content.array()));
     }
 
     private static void requireFile(ManifestEntry entry, String path) {

@@ -1,13 +1,81 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.FormatException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options shared by all commands that call a cluster and print a result. */
-final class CommonOptions extends ContextOption {
+/** The options shared by all commands that call a cluster. */
+final class CommonOptions {
+    @Option(
+            names = "--context",
+            paramLabel = "FILE",
+            description =
+                    "The operator's connection file (default:"
+                            + " $HOLDFAST_CONTEXT, then ~/.config/holdfast/context.json).")
+    private @Nullable Path context;
+
     @Option(names = "--json", description = "Print only one JSON value on stdout.")
     private boolean json;
 
     boolean json() {
         return json;
+    }
+
+    /** Where the context is looked for. */
+    Path contextFile() {
+        if (context != null) {
+            return context;
+        }
+        String environment = System.getenv("HOLDFAST_CONTEXT");
+        return environment != null && !environment.isBlank()
+                ? Path.of(environment)
+                : usualFolder().resolve("context.json");
+    }
+
+    /** The default folder for the context. */
+    static Path usualFolder() {
+        return UnreadableFileExplainer.home().resolve(".config/holdfast");
+    }
+
+    /** What to type first with a new context. */
+    static String howToUse(Path file) {
+        return "Try it: "
+                + (file.equals(new CommonOptions().contextFile())
+                        ? ""
+                        : "export HOLDFAST_CONTEXT=" + file + " ; ")
+                + "holdfast status";
+    }
+
+    /** Whether there is one. */
+    boolean hasContext() {
+        return Files.isRegularFile(contextFile());
+    }
+
+    /** Reads the context. @throws Problem when there is none or it cannot be used */
+    OperatorContext context() throws IOException {
+        Path file = contextFile();
+        UnreadableFileExplainer.requireReadable(file);
+        if (!hasContext()) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "There is no operator's context at " + file + ".",
+                    (context == null && !UnreadableFileExplainer.isRoot()
+                                    ? "If root has one, as after init, try with sudo. "
+                                    : "")
+                            + "Use the one that init wrote: --context DIR/operator/context.json. For another machine,"
+                            + " get a join command with 'holdfast operator add NAME'. If all contexts are lost,"
+                            + " run on a node, with the passphrase: holdfast operator recover NAME --config FILE");
+        }
+        try {
+            return OperatorContext.read(file);
+        } catch (FormatException e) {
+            throw new CliException(
+                    ExitCode.USAGE, "Context " + file + ": " + e.getMessage(), "Correct the file.");
+        }
     }
 }

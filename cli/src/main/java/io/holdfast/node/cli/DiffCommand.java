@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "Example: holdfast diff db1 --from yesterday",
             "         holdfast diff db1:/etc --from 2026-12-01 --to 2026-12-19 --json"
         })
-final class DiffCommand extends BackupReadCommand.WithJson {
+final class DiffCommand extends BackupReadCommand {
     private static final Pattern ID = Pattern.compile("(?i)[0-9a-f]{8}(-[0-9a-f-]*)?");
 
     @Parameters(

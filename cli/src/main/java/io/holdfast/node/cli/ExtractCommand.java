@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
             "Example: holdfast extract db1:/etc/fstab --store /mnt/disk --target .",
             "         holdfast extract db1:/srv --at yesterday --target /tmp/srv"
         })
-final class ExtractCommand extends BackupReadCommand.WithJson {
+final class ExtractCommand extends BackupReadCommand {
     private static final Duration PROGRESS = Duration.ofMillis(250);
 
     @Parameters(index = "0", paramLabel = "BACKUP", description = BACKUP)

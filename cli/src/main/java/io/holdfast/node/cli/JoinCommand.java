@@ -87,14 +87,14 @@ final class JoinCommand implements Callable<Integer> {
                 return joined.exitCode();
             }
             boolean isNode = token.role().equals(PeerIdentity.NODE);
-            Path folder = dirOr(isNode ? SERVERS : ContextOption.usualFolder());
+            Path folder = dirOr(isNode ? SERVERS : CommonOptions.usualFolder());
             JoinClient client = new JoinClient(token, folder, output::note);
             InvitedMemberFolderCreator join =
                     new InvitedMemberFolderCreator(
                             client.claim(), InstantSource.system(), new SecureRandom());
             Path file = isNode ? join.node(folder) : join.operator(folder);
             String next =
-                    isNode ? next(folder, NodeConfig.load(file)) : ContextOption.howToUse(file);
+                    isNode ? next(folder, NodeConfig.load(file)) : CommonOptions.howToUse(file);
             client.done().ifPresent(output::note);
             output.result(
                     Map.of(token.role(), join.id(), isNode ? "config" : "context", file.toString()),

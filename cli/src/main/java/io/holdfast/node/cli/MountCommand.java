@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
             "Example: holdfast mount /mnt/backups",
             "         holdfast mount /mnt/backups --store /mnt/disk"
         })
-final class MountCommand extends BackupReadCommand.WithJson {
+final class MountCommand extends BackupReadCommand {
     @Parameters(index = "0", paramLabel = "DIR", description = "An empty folder.")
     private Path folder = Path.of("");
 
@@ -53,7 +53,7 @@ final class MountCommand extends BackupReadCommand.WithJson {
     }
 
     @Override
-    void check() throws IOException {
+    void check(CommandOutput output) throws IOException {
         var _ = library();
         if (!Files.isDirectory(folder) || ClusterFolderLayout.isOccupied(folder)) {
             throw new CliException(

@@ -57,7 +57,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
             names = "--folder",
             paramLabel = "DIR",
             description = "For key and context. Default: ~/.config/holdfast.")
-    private Path folder = ContextOption.usualFolder();
+    private Path folder = CommonOptions.usualFolder();
 
     @Option(
             names = "--passphrase-file",
@@ -133,7 +133,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         + (listed
                                 ? ". Revoke those whose folders are lost; see: holdfast operator list\n"
                                 : ". Repeat this command once a site is active, to keep access.\n")
-                        + ContextOption.howToUse(context));
+                        + CommonOptions.howToUse(context));
     }
 
     private boolean list(
