@@ -1,6 +1,7 @@
 package io.holdfast.node.extract;
 
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ChunkPosition;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
@@ -15,7 +16,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Reads a backed-up file at any offset. A manifest does not have the lengths of chunks, so they are learned on the way: the first
+ * Reads a backed-up file at any offset. Where a manifest lacks the lengths of chunks, they are learned on the way: the first
  * read far into a file decodes all chunks before it. Not thread-safe.
  */
 public final class FileContent {
@@ -94,6 +95,15 @@ public final class FileContent {
 
     /** Decodes the chunk that has this data offset, and returns the offset within it. */
     private int seek(long dataOffset) throws IOException {
+        ChunkPosition located = file.locate(dataOffset).orElse(null);
+        if (located != null) {
+            decode(located.index());
+            if (chunk.length != file.content().get(located.index()).length()) {
+                throw new StoreException.Corrupt(
+                        "a chunk has another length than the manifest says");
+            }
+            return (int) (dataOffset - located.start());
+        }
         while (knownChunks == 0 || chunkEnds[knownChunks - 1] <= dataOffset) {
             learnNextChunk();
         }

@@ -163,12 +163,24 @@ public final class TreeDiff {
         if (was.contentId() == is.contentId()) {
             return true;
         }
+        if (is.content().size() > 1) {
+            return hasSameChunks(was, is);
+        }
         if (is.size() == 0 || is.size() > SHARED_BYTES || (was.digest() != 0 && is.digest() != 0)) {
             return false;
         }
         try {
             return Arrays.equals(content(older, was), content(newer, is));
         } catch (StoreException e) {
+            return false; // not known to be the same
+        }
+    }
+
+    /** A long list of chunks has other nodes with lengths than without. */
+    private static boolean hasSameChunks(ManifestEntry was, ManifestEntry is) {
+        try {
+            return was.holes().equals(is.holes()) && was.content().equals(is.content());
+        } catch (UncheckedIOException e) {
             return false; // not known to be the same
         }
     }

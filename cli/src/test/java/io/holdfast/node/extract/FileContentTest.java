@@ -65,7 +65,9 @@ class FileContentTest {
             List<Reference> chunks = new ArrayList<>();
             for (int at = 0, end; at < data.size(); at = end) {
                 end = Math.min(data.size(), at + 1 + random.nextInt(1 + seed * 10));
-                chunks.add(memory.chunk(Arrays.copyOfRange(data.toByteArray(), at, end)));
+                chunks.add(
+                        memory.chunk(Arrays.copyOfRange(data.toByteArray(), at, end))
+                                .withLength(seed % 2 == 0 ? end - at : 0));
             }
             FileContent content = stored(file.length, holes, chunks, 0);
 
@@ -107,5 +109,30 @@ class FileContentTest {
     void aFileWithTooFewBytesIsDamaged() throws IOException {
         FileContent content = stored(9, List.of(), List.of(memory.chunk(new byte[4])), 0);
         assertThatThrownBy(() -> read(content, 0, 9)).isInstanceOf(StoreException.Corrupt.class);
+    }
+
+    @Test
+    void aReadFarIntoALargeFileFetchesOneChunkAndTheNodesAboveIt() throws IOException {
+        List<Reference> chunks = new ArrayList<>();
+        StringBuilder file = new StringBuilder();
+        for (int i = 0; i < 20_000; i++) {
+            byte[] plain = (i + ",").getBytes(UTF_8);
+            chunks.add(memory.chunk(plain).withLength(plain.length));
+            file.append(i).append(',');
+        }
+        FileContent content = stored(file.length(), List.of(), chunks, 0);
+        for (int from : new int[] {file.length() - 2, 70_001, 33_333, 0}) {
+            memory.reads = 0;
+            assertThat(read(content, from, 1)).asString().isEqualTo(file.substring(from, from + 1));
+            assertThat(memory.reads).isLessThanOrEqualTo(3);
+        }
+    }
+
+    @Test
+    void aWrongLengthIsDamage() throws IOException {
+        Reference chunk = memory.chunk(new byte[4]);
+        FileContent content =
+                stored(8, List.of(), List.of(chunk.withLength(6), chunk.withLength(2)), 0);
+        assertThatThrownBy(() -> read(content, 5, 1)).isInstanceOf(StoreException.Corrupt.class);
     }
 }

@@ -51,6 +51,9 @@ public final class FolderEntryEncoding {
         add(entry.content().size());
         for (int i = 0; i < entry.content().size(); i++) {
             add(entry.content().get(i).id().bytes());
+            if (entry.content().size() > 1) {
+                add(entry.content().get(i).length());
+            }
         }
         if (entry.subtree().isPresent()) { // which the type has told
             add(entry.subtree().get().id().bytes());

@@ -1,6 +1,7 @@
 package io.holdfast.chunk;
 
 import io.holdfast.standard.FormatException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -234,6 +235,13 @@ public record ManifestEntry(
                 List.of(),
                 0,
                 Optional.empty());
+    }
+
+    /** The chunk that has this offset of the file's data, which counts no holes. Empty when the manifest has no lengths. Fetches no chunk. */
+    public Optional<ChunkPosition> locate(long dataOffset) throws IOException {
+        return content instanceof ReferenceList list
+                ? list.locate(dataOffset)
+                : ChunkPosition.FIRST.advanceTo(dataOffset, ManifestWriter.lengths(content));
     }
 
     /** How many bytes of the file its chunks hold: the size without the holes. */

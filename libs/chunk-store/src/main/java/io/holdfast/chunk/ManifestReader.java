@@ -365,9 +365,17 @@ public final class ManifestReader {
             throw new StoreException.Corrupt("an entry that lists " + chunks.length + " chunks");
         }
         for (int i = 0; i < chunks.length; i++) {
-            chunks[i] = children.get(children.check(entry.getContent(i)));
+            chunks[i] =
+                    withLength(
+                            children.get(children.check(entry.getContent(i))),
+                            entry.getLengthsList(),
+                            i);
         }
         return List.of(chunks);
+    }
+
+    private static Reference withLength(Reference chunk, List<Integer> lengths, int index) {
+        return index < lengths.size() ? chunk.withLength(Math.max(0, lengths.get(index))) : chunk;
     }
 
     private ReferenceList split(Reference content, Entry entry) throws StoreException.Corrupt {
@@ -529,6 +537,37 @@ public final class ManifestReader {
             return List.of(root);
         }
 
+        @Override
+        synchronized Optional<ChunkPosition> locate(long dataOffset) throws IOException {
+            Read node = load(0, root, 0);
+            long from = 0;
+            long start = 0;
+            for (int level = 1;
+                    level < MAX_INDEX_LEVELS + 2 && !node.body().hasContent();
+                    level++) {
+                Part on = null;
+                for (Part part : node.body().getContentIndex().getPartsList()) {
+                    if (part.getBytes() <= 0 || part.getCount() > size - from) {
+                        break;
+                    }
+                    if (dataOffset - start < part.getBytes()) {
+                        on = part;
+                        break;
+                    }
+                    from += part.getCount();
+                    start += part.getBytes();
+                }
+                if (on == null) {
+                    return Optional.empty();
+                }
+                node = load(level, node.children().get(on.getNode()), from);
+            }
+            List<Integer> lengths = node.body().getContent().getLengthsList();
+            return lengths.size() > size - from
+                    ? Optional.empty()
+                    : new ChunkPosition((int) from, start).advanceTo(dataOffset, lengths);
+        }
+
         private Reference find(int index) throws IOException {
             Reference id = root;
             long from = 0;
@@ -539,7 +578,11 @@ public final class ManifestReader {
                     if (index - from >= chunks.size()) {
                         throw corrupt(id, "it has fewer chunks than its index says");
                     }
-                    return node.children().get(chunks.get((int) (index - from)));
+                    int at = (int) (index - from);
+                    return withLength(
+                            node.children().get(chunks.get(at)),
+                            node.body().getContent().getLengthsList(),
+                            at);
                 }
                 if (!node.body().hasContentIndex()) {
                     throw corrupt(id, "part of a file is " + node.body().getBodyCase());

@@ -115,7 +115,8 @@ public final class ManifestWriter {
         }
         return index(
                 slices.stream()
-                        .map(s -> new Written(s.node, s.entries, ByteString.copyFrom(s.firstName)))
+                        .map(s ->
+                                new Written(s.node, s.entries, 0, ByteString.copyFrom(s.firstName)))
                         .toList(),
                 true);
     }
@@ -166,8 +167,14 @@ public final class ManifestWriter {
         }
     }
 
-    /** A part of a list, written. */
-    private record Written(Reference node, long count, ByteString firstName) {}
+    /** A part of a list, written; {@code bytes} is the length of its chunks, or 0. */
+    private record Written(Reference node, long count, long bytes, ByteString firstName) {}
+
+    /** The lengths of these chunks; none unless all are known. */
+    static List<Integer> lengths(List<Reference> chunks) {
+        List<Integer> lengths = chunks.stream().map(Reference::length).toList();
+        return lengths.contains(0) ? List.of() : lengths;
+    }
 
     private Reference entries(List<ManifestEntry> entries) throws IOException {
         List<Written> parts = new ArrayList<>();
@@ -199,6 +206,9 @@ public final class ManifestWriter {
             for (Reference chunk : content) {
                 stored.addContent(children.number(chunk));
             }
+            if (content.size() > 1) {
+                stored.addAllLengths(lengths(content));
+            }
             if (subtree.isPresent()) {
                 stored.setSubtree(children.number(subtree.get()));
             }
@@ -228,6 +238,7 @@ public final class ManifestWriter {
                 new Written(
                         put(Node.newBuilder().setDirectory(part), children),
                         part.getEntriesCount(),
+                        0,
                         firstName);
         part.clear();
         return written;
@@ -252,12 +263,14 @@ public final class ManifestWriter {
 
     private Written flushContent(List<Reference> part) throws IOException {
         Children children = new Children();
-        Content.Builder content = Content.newBuilder();
+        List<Integer> lengths = lengths(part);
+        Content.Builder content = Content.newBuilder().addAllLengths(lengths);
         part.forEach(chunk -> content.addChunks(children.number(chunk)));
         Written written =
                 new Written(
                         put(Node.newBuilder().setContent(content), children),
                         part.size(),
+                        lengths.stream().mapToLong(Integer::longValue).sum(),
                         ByteString.EMPTY);
         part.clear();
         return written;
@@ -287,6 +300,7 @@ public final class ManifestWriter {
                     Part.newBuilder()
                             .setNode(children.number(part.node()))
                             .setCount(part.count())
+                            .setBytes(part.bytes())
                             .setFirstName(part.firstName()));
             count += part.count();
         }
@@ -295,7 +309,11 @@ public final class ManifestWriter {
                 put(
                         ofDirectory ? node.setDirectoryIndex(index) : node.setContentIndex(index),
                         children);
-        return new Written(written, count, group.getFirst().firstName());
+        long bytes =
+                group.stream().allMatch(part -> part.bytes() > 0)
+                        ? group.stream().mapToLong(Written::bytes).sum()
+                        : 0;
+        return new Written(written, count, bytes, group.getFirst().firstName());
     }
 
     private Reference put(Node.Builder node, Children children) throws IOException {

@@ -7,7 +7,7 @@ import java.util.Arrays;
  * A chunk reference: the id of its frame, and the key that decrypts it. A reference gives access to the chunk and everything below
  * it, while an id only fetches ciphertext. References are therefore only transferred encrypted.
  *
- * <p>Immutable; equal by id and key.
+ * <p>Immutable; equal by id and key, which determine the length.
  */
 public final class Reference {
     /** Bytes of a content key. */
@@ -15,8 +15,10 @@ public final class Reference {
 
     private final ChunkId id;
     private final byte[] key;
+    private final int length;
 
-    private Reference(ChunkId id, byte[] key) {
+    private Reference(ChunkId id, byte[] key, int length) {
+        this.length = length;
         this.id = id;
         this.key = key;
     }
@@ -32,7 +34,17 @@ public final class Reference {
             // The bytes themselves never go into a message.
             throw new FormatException("content key", length + " bytes", 0, KEY_BYTES + " bytes");
         }
-        return new Reference(id, Arrays.copyOfRange(key, offset, offset + length));
+        return new Reference(id, Arrays.copyOfRange(key, offset, offset + length), 0);
+    }
+
+    /** The same reference to a chunk of so many plain bytes; 0 when that is unknown. */
+    public Reference withLength(int plainBytes) {
+        return plainBytes == length ? this : new Reference(id, key, plainBytes);
+    }
+
+    /** The plain bytes of the chunk; 0 when unknown. A manifest has them only for files of several chunks, from release 0.3 on. */
+    public int length() {
+        return length;
     }
 
     /** The frame's id, which is no secret. */

@@ -1,7 +1,9 @@
 package io.holdfast.chunk;
 
+import java.io.IOException;
 import java.util.AbstractList;
 import java.util.List;
+import java.util.Optional;
 import java.util.RandomAccess;
 
 /** An immutable list of references, read in place to avoid one object per element. */
@@ -10,4 +12,7 @@ abstract class ReferenceList extends AbstractList<Reference> implements RandomAc
     List<Reference> roots() {
         return this;
     }
+
+    /** See {@link ManifestEntry#locate}. */
+    abstract Optional<ChunkPosition> locate(long dataOffset) throws IOException;
 }

@@ -152,7 +152,7 @@ final class ChunkUploader implements AutoCloseable {
             same = job.sealed.get(fingerprint);
         }
         if (same != null) {
-            return new KnownChunk(same, fingerprint);
+            return new KnownChunk(same.withLength(length), fingerprint);
         }
         ChunkSealer.Sealed sealed = sealer.data(plain, offset, length);
         byte[] frame = sealed.frame();
@@ -171,7 +171,7 @@ final class ChunkUploader implements AutoCloseable {
             flushes.incrementAndGet();
         }
         job.sealed.put(fingerprint, sealed.reference());
-        return new KnownChunk(sealed.reference(), fingerprint);
+        return new KnownChunk(sealed.reference().withLength(length), fingerprint);
     }
 
     /**

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * bytes a folder) is held in memory.
  *
  * <pre>
- * file    = magic "HFCACHE5"  u32 length  key bytes  u32 crc32c(key bytes)
+ * file    = magic "HFCACHE6"  u32 length  key bytes  u32 crc32c(key bytes)
  *           block*            u32 count (u64 hash, u64 offset)*  u32 crc32c(index)
  *                     32 piece  u64 index offset  magic
  * block   = u32 length  u32 crc32c(payload)  payload
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *           before "HFCACHE5": a device number for the digest, and that bit overlooked some ACLs; both are ignored
  * place   = u16 offset total, of a file in a {@link SmallFileBundler}; else zeros. "HFCACHE3" is the same without it
  * hole    = i64 offset length
- * chunk   = 32 id  32 content key  16 fingerprint
+ * chunk   = 32 id  32 content key  16 fingerprint  u32 length (0: unknown; not there before "HFCACHE6")
  * </pre>
  *
  * <p>The file without a name stands for the folder itself: its chunks are the folder's manifest nodes.
@@ -63,8 +63,9 @@ public final class FileCache implements Closeable {
     /** Under this name a folder has its own manifest nodes. */
     static final Name NODES = new Name(new byte[0]);
 
-    private static final long MAGIC = 0x48464341_43484535L; // HFCACHE5
-    private static final long WITHOUT_BUNDLES = MAGIC - 2;
+    private static final long MAGIC = 0x48464341_43484536L; // HFCACHE6
+    private static final long WITH_DIGESTS = MAGIC - 1;
+    private static final long WITHOUT_BUNDLES = MAGIC - 3;
 
     /** Linux keeps this flag of files for others to use; a program that does not know it here drops it. */
     private static final int BARE = 1 << 31;
@@ -365,9 +366,11 @@ public final class FileCache implements Closeable {
                 Reference reference =
                         Reference.of(id, bytes, at + ChunkId.BYTES, Reference.KEY_BYTES);
                 payload.position(at + ChunkId.BYTES + Reference.KEY_BYTES);
+                ByteBuffer fingerprint = ByteBuffer.wrap(bytes(payload, FINGERPRINT_BYTES));
                 content.add(
                         new KnownChunk(
-                                reference, ByteBuffer.wrap(bytes(payload, FINGERPRINT_BYTES))));
+                                reference.withLength(magic == MAGIC ? payload.getInt() : 0),
+                                fingerprint));
             }
             into.put(
                     new Name(name),
@@ -377,9 +380,9 @@ public final class FileCache implements Closeable {
                             mtime,
                             ctime,
                             inode,
-                            magic == MAGIC ? digest : 0,
+                            magic >= WITH_DIGESTS ? digest : 0,
                             flags & ~BARE,
-                            magic == MAGIC && (flags & BARE) != 0,
+                            magic >= WITH_DIGESTS && (flags & BARE) != 0,
                             holes,
                             content,
                             place));
@@ -491,7 +494,7 @@ public final class FileCache implements Closeable {
             long length = 8L + folder.length;
             for (Known known : files) {
                 length += FILE_BYTES + known.name().length + 16L * known.holes().size();
-                length += (long) CHUNK_BYTES * known.content().size();
+                length += (CHUNK_BYTES + 4L) * known.content().size();
             }
             if (length > USUAL_BLOCK_BYTES && files.size() > 1) {
                 block(folder, files.subList(0, files.size() / 2));
@@ -530,7 +533,7 @@ public final class FileCache implements Closeable {
             data.putInt(known.content().size());
             for (KnownChunk chunk : known.content()) {
                 data.put(chunk.reference().id().bytes()).put(chunk.reference().key());
-                data.put(chunk.fingerprint().array());
+                data.put(chunk.fingerprint().array()).putInt(chunk.reference().length());
             }
         }
 
