@@ -13,6 +13,7 @@ import io.holdfast.agent.service.TestTree;
 import io.holdfast.agent.service.TreeDigest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
@@ -165,6 +166,23 @@ class SameSizeAndTimeTest {
                     .orElseThrow()
                     .getLast()
                     .withDigest(0);
+        }
+    }
+
+    @Test
+    void aFileThatIsNotReadAgainKeepsTheLengthsOfItsChunks() throws Exception {
+        for (ChunkId header :
+                List.of(clean, jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader())) {
+            try (PieceReader piece =
+                    PieceReader.open(jobs.storage, found -> found.open(jobs.keys), header)) {
+                for (String name : List.of("large", "large-same")) {
+                    assertThat(
+                                    piece.entry(name).orElseThrow().content().stream()
+                                            .mapToLong(Reference::length)
+                                            .sum())
+                            .isEqualTo(5 << 20);
+                }
+            }
         }
     }
 }

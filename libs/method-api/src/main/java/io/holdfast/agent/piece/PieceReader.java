@@ -11,6 +11,7 @@ import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.PathEscaper;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -137,6 +138,18 @@ public final class PieceReader implements AutoCloseable {
             }
         }
         return Optional.of(steps);
+    }
+
+    /** The entry at a path below the root, as {@link PathEscaper} spells it; empty when there is none. */
+    public Optional<ManifestEntry> entry(String path) throws IOException {
+        ManifestEntry top = root();
+        for (byte[] reading : PathEscaper.readings(path)) {
+            Optional<List<ManifestEntry>> steps = steps(top, reading);
+            if (steps.isPresent()) {
+                return Optional.of(steps.get().isEmpty() ? top : steps.get().getLast());
+            }
+        }
+        return Optional.empty();
     }
 
     /** The entry with this name in a folder; empty also when {@code folder} is none. */
