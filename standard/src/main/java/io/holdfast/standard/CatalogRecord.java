@@ -36,6 +36,12 @@ public record CatalogRecord(
     /** The optional field of a piece whose {@code dataPiece} is only the folder that its sources are in: these, in lines. */
     public static final String SOURCES = "sources";
 
+    /** The optional field of a backup that another program made: {@code PROGRAM/ID}. */
+    public static final String IMPORTED = "imported";
+
+    /** The optional field with the epoch microseconds until which retention leaves an imported backup alone. */
+    public static final String KEEP_UNTIL = "keepUntil";
+
     /** The optional field with the methods that have made a piece: {@code files 0.2, tar 1.0}. */
     public static final String METHODS = "methods";
 

@@ -13,7 +13,7 @@ import java.util.UUID;
  * @param job identity and identifiers, logical
  * @param kind {@code backup}, {@code restore}, ...
  * @param client the client resource
- * @param level {@code full}, {@code incremental}, or empty
+ * @param level {@code full}, {@code incremental}, {@link #IMPORT}, or empty
  * @param epoch in which it was opened
  * @param openedMicros leader's time when it was opened, epoch microseconds
  * @param state how far it has come
@@ -64,6 +64,19 @@ public record JobRecord(
     /** In a catalog row's free fields: there when the program after the backup has failed. */
     public static final String AFTER_FAILED = "afterFailed";
 
+    /** The level of a backup job that imports what another program made. */
+    public static final String IMPORT = "import";
+
+    /** Whether it imports a backup. Its data is older than the job, so it says nothing about its client's present state. */
+    public boolean isImport() {
+        return level.equals(IMPORT);
+    }
+
+    /** Whether it backs up its client's present data. */
+    public boolean isLiveBackup() {
+        return kind.equals("backup") && !isImport();
+    }
+
     /** The job's id. */
     public UUID id() {
         return job.id();
@@ -77,6 +90,7 @@ public record JobRecord(
     /** Whether it made a piece that all sources of its client can be restored from, as far as is known. */
     public boolean isGoodBackup() {
         return state.isComplete()
+                && !isImport()
                 && row.filter(JobRecord::isWhole)
                         .filter(r -> !r.optional().containsKey(PARTIAL))
                         .isPresent();

@@ -32,7 +32,7 @@ final class HistoryRunExtractor {
 
     /** How a job counts. A dry run does not, nor a restore that was stopped or refused, nor a backup that runs or goes on as another job. */
     static Optional<Outcome> outcome(JobRecord job) {
-        if (!job.kind().equals("backup")) {
+        if (!job.isLiveBackup()) {
             boolean ended =
                     job.state().isComplete()
                             || (job.state() == JobState.FAILED && !wasRefused(job));
@@ -64,7 +64,7 @@ final class HistoryRunExtractor {
 
     static HistoryRun of(JobRecord job, Outcome outcome) {
         return run(ClientOwnership.sourceOf(job), job.id(), job.openedMicros(), outcome)
-                .setStoredBytes(job.kind().equals("backup") ? job.totals().bytesStored() : 0)
+                .setStoredBytes(job.isLiveBackup() ? job.totals().bytesStored() : 0)
                 .setMillis(Math.max(1, job.workMillis()))
                 .setBytes(job.totals().sourceBytes())
                 .build();

@@ -155,7 +155,8 @@ final class RestorePointFinder {
 
     /** The jobs of a client that have made a piece, newest first. */
     private Stream<JobRecord> made(UUID client) {
-        return record.state().jobsOf(client).stream().filter(job -> job.row().isPresent());
+        return record.state().jobsOf(client).stream()
+                .filter(job -> job.row().isPresent() && !job.isImport());
     }
 
     /** @param began when the newest good backup did, which may be forgotten, expired or lost since */

@@ -91,7 +91,7 @@ public final class AgentReportTruncator {
 
     static Outcome brief(Outcome outcome) {
         String message = brief(outcome.getMessage());
-        Outcome.Builder brief = outcome.toBuilder().clearSourceFiles();
+        Outcome.Builder brief = outcome.toBuilder().clearSourceFiles().clearImported();
         // As many as a client may have sources.
         outcome.getSourceFilesList().stream()
                 .limit(ClientResource.MOST_SOURCES)

@@ -97,9 +97,7 @@ final class DueBackupQueue {
             return List.of();
         }
         List<JobRecord> open =
-                lookup.state().openJobs().stream()
-                        .filter(job -> job.kind().equals("backup"))
-                        .toList();
+                lookup.state().openJobs().stream().filter(JobRecord::isLiveBackup).toList();
         // What goes on with a stopped one counts, too: an agent can feign the move that stops it.
         List<JobRecord> own =
                 open.stream()
@@ -164,7 +162,7 @@ final class DueBackupQueue {
         long since = until - TimeUnit.DAYS.toMicros(1);
         long open = 0;
         for (JobRecord job : lookup.state().jobsOf(client.id())) {
-            if (job.kind().equals("backup")) {
+            if (job.isLiveBackup()) {
                 long end = job.state() == JobState.OPEN ? until : job.endedMicros();
                 open += Math.max(0, end - Math.max(since, job.openedMicros()));
             }
@@ -211,7 +209,7 @@ final class DueBackupQueue {
         /** Not the last good one: who lets each backup fail would always be the first. */
         private long lastTurn(Client client) {
             return lookup.state().jobsOf(client.id()).stream()
-                    .filter(job -> job.kind().equals("backup"))
+                    .filter(JobRecord::isLiveBackup)
                     .findFirst()
                     .map(JobRecord::openedMicros)
                     .or(() -> lookup.state().backedMicros(client.id()))

@@ -206,7 +206,7 @@ final class JobFinalizer {
     }
 
     private List<MissingSourceDetector> shrunk(JobRecord job, Outcome outcome) {
-        return isComplete(outcome) && job.kind().equals("backup")
+        return isComplete(outcome) && job.isLiveBackup()
                 ? MissingSourceDetector.of(log.state(), job, outcome)
                 : List.of();
     }
@@ -351,6 +351,9 @@ final class JobFinalizer {
                 more.put(CatalogRecord.METHODS, outcome.getMethods());
                 more.put(CatalogRecord.AGENT, outcome.getAgentVersion());
             }
+            if (job.isImport() && outcome.getImportedCount() > 0) {
+                more.put(CatalogRecord.SOURCES, String.join("\n", outcome.getImportedList()));
+            }
             if (outcome.getAfterFailed()) {
                 more.put(JobRecord.AFTER_FAILED, "true");
             }
@@ -494,6 +497,9 @@ final class JobFinalizer {
     }
 
     private void acknowledge(JobRecord job) {
+        if (job.isImport()) {
+            return; // no agent has it
+        }
         try {
             Endpoint endpoint = JobPlanner.agentOf(StateQueries.in(log.state()), job);
             var _ =

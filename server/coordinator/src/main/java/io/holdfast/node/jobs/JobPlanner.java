@@ -318,11 +318,16 @@ public final class JobPlanner {
         Client client = clientOf(lookup, job);
         PolicyResource policy = lookup.policy(client);
         Job.Pair pair = job.job().pairs().getFirst();
+        long time = job.isImport() ? ImportPlanner.timeMicros(job) : job.openedMicros();
         long expiry =
                 Math.max(
-                        expiry(job, policy.retentionAt(Site.LOCAL)),
-                        expiry(job, policy.retentionAt(Site.DR)));
+                        expiry(time, policy.retentionAt(Site.LOCAL)),
+                        expiry(time, policy.retentionAt(Site.DR)));
         Map<String, String> optional = new java.util.TreeMap<>(more);
+        if (job.isImport()) {
+            optional.putAll(ImportPlanner.fields(job, client.view(), more));
+            expiry = ImportPlanner.expiryMicros(job, expiry);
+        }
         if (!policy.lock().isZero()) {
             optional.put(PolicyResource.LOCK, Retention.of(policy.lock()).toString());
         }
@@ -343,7 +348,7 @@ public final class JobPlanner {
                 NamedSourcePlanner.type(pair.input(), job.level()),
                 client.view().owner(),
                 location(job.job()).toString(),
-                job.openedMicros(),
+                time,
                 expiry,
                 sizeBytes,
                 // As it was ordered: the client may have moved to another catalog since.
@@ -351,11 +356,11 @@ public final class JobPlanner {
                 optional);
     }
 
-    private static long expiry(JobRecord job, Retention retention) {
+    private static long expiry(long timeMicros, Retention retention) {
         return retention
                 .certainly()
                 .map(Duration::toMillis)
-                .map(ms -> job.openedMicros() + ms * 1000)
+                .map(ms -> timeMicros + ms * 1000)
                 .orElse(Long.MAX_VALUE);
     }
 
@@ -418,7 +423,10 @@ public final class JobPlanner {
             return true; // the usual case, which a status asks of every client
         }
         List<String> parts = parts(input);
-        List<String> sources = parts.isEmpty() ? List.of(Source.place(input)) : parts;
+        return covers(parts.isEmpty() ? List.of(Source.place(input)) : parts, client);
+    }
+
+    static boolean covers(List<String> sources, ClientResource client) {
         return client.sources().stream()
                 .allMatch(wanted ->
                         sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));

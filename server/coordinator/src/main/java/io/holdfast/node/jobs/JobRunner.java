@@ -74,6 +74,7 @@ public final class JobRunner implements AutoCloseable {
     private final SecurityAlarmSink alarms;
     private final JobFinalizer ends;
     private final DeviceSettingsJobRunner settings;
+    private final ImportTracker imports;
     private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
 
     /** Left to the next leader. */
@@ -166,6 +167,12 @@ public final class JobRunner implements AutoCloseable {
         this.alarms = alarms;
         this.ends = new JobFinalizer(log, peers, journal, alarms, lostAfter);
         this.settings = new DeviceSettingsJobRunner(peers, journal, alarms);
+        this.imports = new ImportTracker(journal);
+    }
+
+    /** Takes the reports of imports, which no agent runs. */
+    public ImportTracker imports() {
+        return imports;
     }
 
     /** Called when this node becomes the active site's leader: takes over every open job. */
@@ -217,6 +224,14 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private void stop(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
+        if (job.isImport()) {
+            imports.cancel(
+                    job.id(),
+                    reason == CancelRequest.Reason.CHECKPOINT
+                            ? "Stopped for a switchover; run the import again"
+                            : "Cancelled on request");
+            return;
+        }
         Follower follower = running.get(job.id());
         if (follower != null) {
             follower.patience.asked(reason, System.nanoTime());
@@ -364,6 +379,10 @@ public final class JobRunner implements AutoCloseable {
                 return;
             }
             try {
+                if (record.get().isImport()) {
+                    ends.end(record.get(), imports.await(id));
+                    return;
+                }
                 if (!follower.hasSlot) {
                     takeSlot(record.get(), follower);
                     continue; // it may have ended meanwhile
@@ -555,26 +574,6 @@ public final class JobRunner implements AutoCloseable {
         return said.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
-    /**
-     * Rate-limits an agent's events to what an honest one sends: a burst of about 2,000 log lines, then progress four times a
-     * second. A long event counts once per KiB.
-     */
-    private static final class Pace {
-        private static final int EVENTS = 2_500;
-        private static final long NANOS = TimeUnit.SECONDS.toNanos(1);
-        private int heard;
-        private long since = System.nanoTime();
-
-        void heard(JobEvent event) throws InterruptedException {
-            heard += 1 + (event.getSerializedSize() >> 10);
-            if (heard >= EVENTS) {
-                TimeUnit.NANOSECONDS.sleep(NANOS - (System.nanoTime() - since));
-                heard = 0;
-                since = System.nanoTime();
-            }
-        }
-    }
-
     private Outcome order(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
         StateQueries lookup = StateQueries.in(log.state());
@@ -592,7 +591,7 @@ public final class JobRunner implements AutoCloseable {
             follower.patience.heard(System.nanoTime());
             MediaAgentGrpc.MediaAgentBlockingStub agent = peers.agent(endpoint, job.client());
             Iterator<JobEvent> events = agent.run(order);
-            Pace pace = new Pace();
+            JobEventRateLimiter pace = new JobEventRateLimiter();
             while (events.hasNext()) {
                 JobEvent event = events.next();
                 pace.heard(event);
@@ -636,7 +635,8 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    private JobOrder orderOf(StateQueries lookup, JobRecord job) throws RemoteException {
+    /** The order of an open job, with its ticket. */
+    public JobOrder orderOf(StateQueries lookup, JobRecord job) throws RemoteException {
         if (job.kind().equals("backup")) {
             JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
             return withTicket(

@@ -348,8 +348,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     /** The complete backups of a client, newest first. */
     private static Stream<JobRecord> before(ClusterState state, UUID client) {
         return state.jobsOf(client).stream()
-                .filter(j ->
-                        j.row().isPresent() && j.kind().equals("backup") && j.state().isComplete());
+                .filter(j -> j.row().isPresent() && j.isLiveBackup() && j.state().isComplete());
     }
 
     /**

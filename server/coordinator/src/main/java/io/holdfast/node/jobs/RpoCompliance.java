@@ -68,7 +68,7 @@ public record RpoCompliance(
     }
 
     private static boolean isBackup(JobRecord job, long nowMicros) {
-        return job.kind().equals("backup") && !Moment.isToCome(job.openedMicros(), nowMicros);
+        return job.isLiveBackup() && !Moment.isToCome(job.openedMicros(), nowMicros);
     }
 
     /** What the backups of a client's own sources tell, read from the newest on, and no further than it takes. */

@@ -69,6 +69,7 @@ final class RetentionGrouping {
     /** Whether a backup has all the sources that its client then had, and lacks nothing. */
     private static boolean isRegular(CatalogRecord backup) {
         return JobRecord.isWhole(backup)
+                && !backup.optional().containsKey(CatalogRecord.IMPORTED)
                 && !backup.optional().containsKey(JobRecord.LEFT_OUT)
                 && !backup.optional().containsKey(JobRecord.PARTIAL);
     }

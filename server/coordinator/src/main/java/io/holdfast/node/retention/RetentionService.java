@@ -114,12 +114,13 @@ public final class RetentionService {
     // ---------------------------------------------------------------- retention
 
     /**
-     * The retention series of a piece: those with the same sources. An incomplete piece displaces none that may have what it lacks.
+     * The retention series of a piece: those with the same sources. An incomplete piece displaces none that may have what it lacks, and an imported one none of ours.
      */
     static String series(CatalogRecord record) {
         boolean whole =
                 JobRecord.isWhole(record) && !record.optional().containsKey(JobRecord.LEFT_OUT);
         return record.client()
+                + (record.optional().containsKey(CatalogRecord.IMPORTED) ? " imported" : "")
                 + (whole ? " " : " in part ")
                 + record.optional().getOrDefault(CatalogRecord.SOURCES, record.dataPiece());
     }
@@ -198,29 +199,11 @@ public final class RetentionService {
                     return new Decisions(
                             row,
                             PostRecoveryExpiryPause.waiting(lookup.state(), delay, nowMicros, v)
-                                    .orElseGet(() -> waiting(row.record(), v, since, nowMicros)));
+                                    .orElseGet(() ->
+                                            ExpiryPostponement.apply(
+                                                    row.record(), v, since, delay, nowMicros)));
                 })
                 .toList();
-    }
-
-    /** What is to expire stays a while longer under a lock, or when what keeps it was changed lately. */
-    private SiteRetentionPlan.Verdict waiting(
-            CatalogRecord record, SiteRetentionPlan.Verdict verdict, long changed, long now) {
-        long locked = lockedUntil(record);
-        long settled = changed == 0 ? 0 : changed + micros(delay);
-        if (now < locked) {
-            return verdict.waits("locked until " + Moment.of(locked), "locked");
-        }
-        if (now < settled) {
-            return verdict.waits(
-                    "its policy was changed at "
-                            + Moment.of(changed)
-                            + "; it expires from "
-                            + Moment.of(settled)
-                            + " on, unless that is undone",
-                    "its policy was changed recently");
-        }
-        return verdict;
     }
 
     /** By the leader's clock, epoch microseconds; each store counts for itself besides. */

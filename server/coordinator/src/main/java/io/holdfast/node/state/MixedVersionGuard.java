@@ -2,6 +2,7 @@ package io.holdfast.node.state;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
@@ -27,27 +28,27 @@ public final class MixedVersionGuard {
 
     /** Refuses a command that some node could not follow. @throws ApiException REFUSED, naming the node */
     public void requireKnown(StateCommand command) {
-        if (!(command instanceof StateCommand.PutResource(Resource resource, _))) {
-            return;
+        if (command instanceof StateCommand.PutResource(Resource resource, _)) {
+            since(resource)
+                    .ifPresent(needed ->
+                            require(needed, resource.type().word() + " '" + resource.name() + "'"));
+        } else if (command instanceof StateCommand.JobOpened job
+                && job.level().equals(JobRecord.IMPORT)) {
+            // A node of 0.2 would take it for a backup of today.
+            require(new Release(0, 3, 0), "the import");
         }
-        Optional<Release> needed = since(resource);
-        if (needed.isEmpty()) {
-            return;
-        }
+    }
+
+    private void require(Release needed, String what) {
         new TreeMap<>(versions.get())
                 .forEach((node, said) -> {
                     Optional<Release> runs =
-                            Release.parse(said).filter(r -> r.compareTo(needed.get()) < 0);
+                            Release.parse(said).filter(r -> r.compareTo(needed) < 0);
                     if (runs.isPresent()) {
                         throw new ApiException(
                                 ApiException.Kind.REFUSED,
-                                "Refused %s '%s': it needs %s on every node, and node %s runs %s"
-                                        .formatted(
-                                                resource.type().word(),
-                                                resource.name(),
-                                                needed.get(),
-                                                node,
-                                                runs.get()),
+                                "Refused %s: it needs %s on every node, and node %s runs %s"
+                                        .formatted(what, needed, node, runs.get()),
                                 "Finish the upgrade first: holdfast upgrade --check");
                     }
                 });

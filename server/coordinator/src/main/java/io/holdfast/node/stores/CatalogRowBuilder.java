@@ -83,7 +83,9 @@ public final class CatalogRowBuilder {
             return new Found(header, Kind.TWIN, new CatalogRow(header.record(), id));
         }
         CatalogRecord row = job.flatMap(JobRecord::row).orElseGet(() -> judged(header, kind));
-        if (JobRecord.isWhole(row) && !row.optional().containsKey(JobRecord.PARTIAL)) {
+        if (JobRecord.isWhole(row)
+                && !row.optional().containsKey(CatalogRecord.IMPORTED)
+                && !row.optional().containsKey(JobRecord.PARTIAL)) {
             newestGood.put(row.client(), row);
         }
         return new Found(header, kind, new CatalogRow(row, id));
@@ -189,7 +191,9 @@ public final class CatalogRowBuilder {
                         : before != null
                                 && (files(said) * 2 < files(before)
                                         || said.sizeBytes() < before.sizeBytes() / 2);
-        if (lacks && !fields.containsKey(JobRecord.PARTIAL)) {
+        if (lacks
+                && !fields.containsKey(CatalogRecord.IMPORTED)
+                && !fields.containsKey(JobRecord.PARTIAL)) {
             fields.put(
                     JobRecord.LACKS, fields.getOrDefault(CatalogRecord.SOURCES, said.dataPiece()));
         }

@@ -50,7 +50,7 @@ public final class BackupFreshness {
         ClusterState state = lookup.state();
         Map<UUID, Long> open = new HashMap<>();
         for (JobRecord job : state.openJobs()) {
-            if (job.kind().equals("backup")) {
+            if (job.isLiveBackup()) {
                 open.merge(job.client(), job.openedMicros(), Math::max);
             }
         }
@@ -184,7 +184,7 @@ public final class BackupFreshness {
     /** The newest backup of a client's own sources that has come to an end by itself. */
     private static Optional<JobRecord> newest(ClusterState state, Client client, Instant now) {
         for (JobRecord job : state.jobsOf(client.id())) {
-            if (job.kind().equals("backup")
+            if (job.isLiveBackup()
                     && !Moment.isToCome(job.openedMicros(), micros(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
                     && JobPlanner.covers(job.job().pairs().getFirst().input(), client.view())) {

@@ -1,0 +1,134 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ImportApi;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Source;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/** Builds the job of an import. As for any backup, its identifiers hold all that a new leader needs. Pure. */
+public final class ImportPlanner {
+    private static final String ORIGIN = "origin";
+    private static final String TIME = "time";
+    private static final String KEEP = "keep";
+    private static final String EXPIRY = "expiry";
+    private static final Pattern ORIGIN_FORM = Pattern.compile("[\\w-]{1,20}/[\\w-]{1,100}");
+
+    private ImportPlanner() {}
+
+    /** @throws ApiException USAGE when the request is not of a possible backup */
+    public static Job job(
+            StateQueries lookup,
+            StateQueries.Client client,
+            ImportApi.ImportRequest request,
+            UUID id,
+            long nowMicros) {
+        if (!ORIGIN_FORM.matcher(request.origin()).matches()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "The origin is malformed",
+                    "Write PROGRAM/ID, in letters, digits and hyphens");
+        }
+        if (request.timeMicros() <= 0 || Moment.isToCome(request.timeMicros(), nowMicros)) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "The backup's time, "
+                            + Moment.of(request.timeMicros())
+                            + ", is not between 1970 and now",
+                    "Check the clocks");
+        }
+        ClientResource sources = withSources(client.view(), request.sources());
+        Identifier output =
+                JobPlanner.location(
+                        JobPlanner.backup(lookup, client, "/", id, JobPlanner.pieceFor(id)));
+        List<Identifier.Param> params =
+                new ArrayList<>(
+                        List.of(
+                                new KeyValue(ORIGIN, request.origin()),
+                                new KeyValue(TIME, Long.toString(request.timeMicros())),
+                                new KeyValue(KEEP, Long.toString(request.keepUntilMicros()))));
+        Optional.ofNullable(request.expiryMicros())
+                .ifPresent(expiry -> params.add(new KeyValue(EXPIRY, expiry.toString())));
+        sources.parts().forEach(part -> params.add(new KeyValue(Source.PARAM, part)));
+        return new Job(
+                id,
+                Optional.empty(),
+                List.of(
+                        new Job.Pair(
+                                Source.input(sources.address(), sources.sourcePath(), params),
+                                output)));
+    }
+
+    /** Checks the paths as those of a client. */
+    public static ClientResource withSources(ClientResource client, List<String> paths) {
+        if (client.sources().contains(ClientResource.SETTINGS)
+                || !paths.stream().allMatch(path -> path.startsWith("/"))) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Only files can be imported",
+                    "Name absolute paths, and a client that is no device");
+        }
+        return new ClientResource(
+                client.name(),
+                client.address(),
+                client.drAddress(),
+                paths,
+                client.critical(),
+                client.owner(),
+                client.domainKey(),
+                client.group(),
+                client.catalog(),
+                client.retired(),
+                client.rules(),
+                client.tag());
+    }
+
+    /** Of an import; empty for any other job. */
+    public static Optional<String> origin(JobRecord job) {
+        return job.isImport() ? param(job, ORIGIN) : Optional.empty();
+    }
+
+    static long timeMicros(JobRecord job) {
+        return param(job, TIME).map(Long::parseLong).orElse(job.openedMicros());
+    }
+
+    static long expiryMicros(JobRecord job, long byPolicy) {
+        return param(job, EXPIRY)
+                .map(Long::parseLong)
+                .orElse(Math.max(byPolicy, keepUntilMicros(job)));
+    }
+
+    private static long keepUntilMicros(JobRecord job) {
+        return param(job, KEEP).map(Long::parseLong).orElse(0L);
+    }
+
+    /** The optional fields of its catalog row. The reported ones may have the sources, which an archive shows only once it is read. */
+    static Map<String, String> fields(
+            JobRecord job, ClientResource client, Map<String, String> reported) {
+        Map<String, String> fields = new TreeMap<>();
+        fields.put(CatalogRecord.IMPORTED, origin(job).orElse(""));
+        fields.put(CatalogRecord.KEEP_UNTIL, Long.toString(keepUntilMicros(job)));
+        if (!JobPlanner.covers(
+                reported.getOrDefault(CatalogRecord.SOURCES, "/").lines().toList(), client)) {
+            fields.put(JobRecord.PARTIAL, "true");
+        }
+        return fields;
+    }
+
+    private static Optional<String> param(JobRecord job, String key) {
+        return job.job().pairs().getFirst().input().param(key);
+    }
+}

@@ -1,0 +1,40 @@
+package io.holdfast.node.retention;
+
+import com.google.common.primitives.Longs;
+import io.holdfast.chunk.gc.SiteRetentionPlan;
+import io.holdfast.node.api.Moment;
+import io.holdfast.standard.CatalogRecord;
+import java.time.Duration;
+
+/** Postpones an expiry under a lock, after an import, or after a recent change of the policy. Pure. */
+final class ExpiryPostponement {
+    private ExpiryPostponement() {}
+
+    /** @param changed when the policy was changed, which takes effect after {@code delay}; 0 for never */
+    static SiteRetentionPlan.Verdict apply(
+            CatalogRecord record,
+            SiteRetentionPlan.Verdict verdict,
+            long changed,
+            Duration delay,
+            long now) {
+        long locked = RetentionService.lockedUntil(record);
+        long settled = changed == 0 ? 0 : changed + delay.toMillis() * 1_000;
+        if (now < locked) {
+            return verdict.waits("locked until " + Moment.of(locked), "locked");
+        }
+        Long kept = Longs.tryParse(record.optional().getOrDefault(CatalogRecord.KEEP_UNTIL, ""));
+        if (kept != null && now < kept) {
+            return verdict.waits("imported, and kept until " + Moment.of(kept), "imported");
+        }
+        if (now < settled) {
+            return verdict.waits(
+                    "its policy was changed at "
+                            + Moment.of(changed)
+                            + "; it expires from "
+                            + Moment.of(settled)
+                            + " on, unless that is undone",
+                    "its policy was changed recently");
+        }
+        return verdict;
+    }
+}
