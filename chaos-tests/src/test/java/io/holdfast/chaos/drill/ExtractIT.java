@@ -1,13 +1,9 @@
 package io.holdfast.chaos.drill;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -46,28 +42,8 @@ class ExtractIT {
         cluster.close();
     }
 
-    /** Runs a script in the cluster's folder; {@code $S} is the source there. @return all that it printed */
     private String sh(int exit, String script) throws Exception {
-        Path home = Path.of(System.getProperty("holdfast.home")).toAbsolutePath().normalize();
-        Path printed = Files.createTempFile(cluster.folder, "printed", ".txt");
-        ProcessBuilder shell =
-                new ProcessBuilder("timeout", "300", "bash", "-euo", "pipefail", "-c", script)
-                        .directory(cluster.folder.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(printed.toFile());
-        Map<String, String> environment = shell.environment();
-        environment.remove("JAVA_TOOL_OPTIONS");
-        environment.put("PATH", home + ":" + environment.get("PATH"));
-        environment.put("KIT", home.resolve("standard/kit").toString());
-        environment.put("S", cluster.source.toString());
-        environment.put("HOLDFAST_NO_BUILD", "1");
-        environment.put(
-                "HOLDFAST_CONTEXT",
-                cluster.folder.resolve("cluster/operator/context.json").toString());
-        int code = shell.start().waitFor();
-        String text = new String(Files.readAllBytes(printed), UTF_8);
-        assertThat(code).as("%s%n%s", script, text).isEqualTo(exit);
-        return text;
+        return ClusterShell.run(cluster, exit, script);
     }
 
     @Test
@@ -165,5 +141,33 @@ class ExtractIT {
         assertThat(sh(1, cat)).contains("Add --mbr FILE");
         assertThat(sh(0, cat + "--mbr cluster/mbr.json"))
                 .endsWith("A backup outlives its vendor.\n");
+    }
+
+    @Test
+    void versionsAndFindNeedNoAgent() throws Exception {
+        for (String from : List.of(DISK, " --no-agent" + PASSPHRASE)) {
+            assertThat(sh(0, "holdfast versions crit:$S/docs/note.txt" + from))
+                    .containsPattern("(?s) 37 .* 30 .*" + first);
+            assertThat(sh(0, "holdfast find 0007" + from))
+                    .contains("then deleted", "/many/0007", "1 found in 2 backups");
+        }
+        assertThat(sh(0, "holdfast versions crit:$S/large --json" + DISK))
+                .contains("\"backups\" : 2");
+    }
+
+    @Test
+    void aClientReadsItsBackupsWithItsOwnKeysAndNoOthers() throws Exception {
+        String cat = "holdfast cat crit:$S/docs/new --agent-config cluster/agents/";
+        assertThat(sh(0, cat + "crit-local/agent.json")).endsWith("new\n");
+        cluster.says(
+                0,
+                "client",
+                "add",
+                "other",
+                "--address",
+                cluster.local(23) + ":3456",
+                "--source",
+                "/srv");
+        assertThat(sh(1, cat + "other-local/agent.json")).contains("Cannot open");
     }
 }

@@ -110,6 +110,10 @@ class PoolIT {
             Backup pooled = backup(c, 2);
             awaitProtected(c);
             restores(c, "pool", alone, pooled);
+            ClusterShell.run(
+                    c,
+                    0,
+                    "holdfast extract crit --target bare --passphrase-file passphrase --store=cluster/nodes/{l1,l4,l5}/data/store; diff -r source bare");
             assertThat(c.says(0, "ls", pooled.piece().toString(), "-r")).contains("big");
             assertThat(c.says(0, "find", "big")).contains("big");
             c.says(0, "verify");

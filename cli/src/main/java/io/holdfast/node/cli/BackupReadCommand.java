@@ -2,13 +2,11 @@ package io.holdfast.node.cli;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** Base class of the commands that decrypt backups on this machine. */
@@ -17,23 +15,10 @@ abstract class BackupReadCommand implements Callable<Integer> {
     static final String BACKUP =
             "CLIENT:/PATH for the newest backup of that, or a backup's id or id prefix, or ID:/PATH.";
 
-    static final String MBR =
-            "With --store: a node's mbr.json. Needed only for a store of release 0.2.";
-
     static final String AT =
             "As it was then: yesterday, 2026-12-19, '2026-12-19 14:30', 3h or 2d ago.";
 
-    @Option(
-            names = "--passphrase-file",
-            paramLabel = "FILE",
-            description = "First line: the passphrase. Default: ask.")
-    private @Nullable Path passphraseFile;
-
-    @Mixin private StoreOptions stores = new StoreOptions();
-
-    @Option(names = "--mbr", paramLabel = "FILE", description = MBR)
-    private @Nullable Path mbr;
-
+    @Mixin private BackupReadOptions reading = new BackupReadOptions();
     @Mixin private CommonOptions options = new CommonOptions();
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -43,18 +28,11 @@ abstract class BackupReadCommand implements Callable<Integer> {
                 new CommandOutput(
                         spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
         check(output);
-        try (BackupReader backups = new BackupReader(source(output), passphraseFile)) {
+        try (BackupReader backups = reading.open(options, output)) {
             return run(backups, output);
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
-    }
-
-    private BackupSource source(CommandOutput output) throws IOException, InterruptedException {
-        if (stores.isGiven()) {
-            return stores.open(mbr, output);
-        }
-        return new ClusterBackups(ClusterClient.open(options.context(), output::note));
     }
 
     /** Refuses what is wrong with the command line, before a store is read or the passphrase asked for. */

@@ -8,13 +8,12 @@ import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.common.PathEscaper;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.extract.ReadOnlyStorage;
@@ -26,31 +25,37 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the backups of a {@link BackupSource} with the passphrase, which it asks for once. Not thread-safe. */
+/** Opens the backups of a {@link BackupSource} with a client's own keys, or with the passphrase, which it asks for once. Not thread-safe. */
 final class BackupReader implements Closeable {
     /** So many entries fit the heap of a short command. */
     private static final int MOST_LISTED = 100_000;
 
     private final BackupSource source;
     private final @Nullable Path passphraseFile;
+    private final @Nullable ClientKeys own;
     private final Map<UUID, RecoveryKey> keys = new HashMap<>();
     private final Map<UUID, Unlocked> unlocked = new HashMap<>();
     private final List<PieceReader> opened = new ArrayList<>();
     private char @Nullable [] passphrase;
 
     /** @param source closed with this */
-    BackupReader(BackupSource source, @Nullable Path passphraseFile) {
+    BackupReader(BackupSource source, @Nullable Path passphraseFile, @Nullable ClientKeys own) {
+        this.own = own;
         this.source = source;
         this.passphraseFile = passphraseFile;
     }
 
     BackupSource source() {
         return source;
+    }
+
+    /** The backups of a client, or else all that these keys may open; newest first. */
+    List<PieceView> all(@Nullable String client) {
+        return source.of(client == null && own != null ? own.client().toString() : client);
     }
 
     /** What a restore or a listing needs of a backup. */
@@ -68,7 +73,8 @@ final class BackupReader implements Closeable {
     private Unlocked decryptRootKey(PieceView backup) throws IOException {
         PieceHeader header = source.header(backup);
         try {
-            Reference root = header.recover(key(header).privateKey());
+            Reference root =
+                    own == null ? header.recover(key(header).privateKey()) : header.open(own);
             return new Unlocked(
                     header.id(), _ -> root, new ReadOnlyStorage(header, source.frames(backup)));
         } catch (WrongKey e) {
@@ -127,7 +133,7 @@ final class BackupReader implements Closeable {
                         TimeUnit.MICROSECONDS.toNanos(entry.getMtimeMicros()),
                         entry.getMtimeExtraNanos()),
                 entry.getBlockDevice() ? true : null,
-                null);
+                entry.getContentId() == 0 ? null : Long.toHexString(entry.getContentId()));
     }
 
     private RecoveryKey key(PieceHeader header) throws IOException {
@@ -149,18 +155,6 @@ final class BackupReader implements Closeable {
             keys.put(header.domain(), key);
         }
         return key;
-    }
-
-    /** The entry at a path below a backup's root; empty when it has none. */
-    static Optional<ManifestEntry> entry(PieceReader piece, String path) throws IOException {
-        ManifestEntry root = piece.root();
-        for (byte[] reading : PathEscaper.readings(path)) {
-            Optional<List<ManifestEntry>> steps = piece.steps(root, reading);
-            if (steps.isPresent()) {
-                return Optional.of(steps.get().isEmpty() ? root : steps.get().getLast());
-            }
-        }
-        return Optional.empty();
     }
 
     @Override

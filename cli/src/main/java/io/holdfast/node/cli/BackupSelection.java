@@ -130,7 +130,7 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
         return Optional.of(ofJob(cluster, cluster.read(api -> api.job(id))));
     }
 
-    private static <T> Optional<T> ifFound(Supplier<T> lookup) {
+    static <T> Optional<T> ifFound(Supplier<T> lookup) {
         try {
             return Optional.of(lookup.get());
         } catch (ApiException e) {
@@ -294,7 +294,7 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
         return !GONE.contains(backup.state());
     }
 
-    private static List<BackupSelection> having(Stream<PieceView> backups, String meant) {
+    static List<BackupSelection> having(Stream<PieceView> backups, String meant) {
         String path = pathOf(meant);
         return backups.filter(BackupSelection::exists)
                 .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
@@ -316,7 +316,7 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
 
     /** What is meant, as a path on the client. */
     String absolutePath() {
-        return path.isEmpty() ? piece.root() : piece.root().replaceFirst("/?$", "/") + path;
+        return path.isEmpty() ? piece.root() : join(piece.root(), path);
     }
 
     /** Says which backup this is, and which newer one was passed over. */
@@ -397,5 +397,9 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
         return whole.startsWith(root)
                 ? Optional.of(whole.substring(root.length()))
                 : Optional.empty();
+    }
+
+    static String join(String folder, String below) {
+        return folder.endsWith("/") ? folder + below : folder + "/" + below;
     }
 }

@@ -16,8 +16,8 @@ interface BackupSource extends Closeable {
     /** See {@link BackupSelection#find}. */
     BackupSelection find(String text, @Nullable String at);
 
-    /** Newest first. */
-    List<PieceView> all();
+    /** Those of a client, by name or id, or else of all; newest first. */
+    List<PieceView> of(@Nullable String client);
 
     PieceHeader header(PieceView backup) throws IOException;
 

@@ -3,13 +3,13 @@ package io.holdfast.node.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.tree.FileContent;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.extract.ArchiveWriter;
-import io.holdfast.node.extract.FileContent;
 import io.holdfast.node.extract.TarWriter;
 import io.holdfast.node.extract.ZipWriter;
 import io.holdfast.standard.Letters;
@@ -92,8 +92,7 @@ final class CatCommand extends BackupReadCommand {
     int run(BackupReader backups, CommandOutput output) throws IOException {
         BackupSelection choice = choose(backups, what, at, output);
         PieceReader piece = backups.open(choice.piece());
-        ManifestEntry entry =
-                BackupReader.entry(piece, choice.path()).orElseThrow(() -> notInBackup(choice));
+        ManifestEntry entry = piece.entry(choice.path()).orElseThrow(() -> notInBackup(choice));
         if (output.isJson()) {
             output.result(printed(piece, entry, choice), "");
             return ExitCode.DONE;

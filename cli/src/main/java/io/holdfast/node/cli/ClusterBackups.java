@@ -8,9 +8,9 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.init.ReadGrantInputs;
 import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.DomainKeyResource;
-import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
@@ -33,8 +33,14 @@ final class ClusterBackups implements BackupSource {
     }
 
     @Override
-    public List<PieceView> all() {
-        return PagedPieceFetcher.all(cluster).filter(BackupSelection::exists).toList();
+    public List<PieceView> of(@Nullable String client) {
+        return PagedPieceFetcher.of(
+                        client,
+                        filter ->
+                                cluster.read(
+                                        api -> PagedPieceFetcher.known(api, filter, cluster::note)))
+                .filter(BackupSelection::exists)
+                .toList();
     }
 
     @Override
@@ -85,8 +91,7 @@ final class ClusterBackups implements BackupSource {
     public synchronized RecoveryKey unlock(UUID domain, char[] passphrase)
             throws IOException, WrongPassphrase {
         DomainKeyResource key =
-                cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word())).stream()
-                        .map(view -> DomainKeyResource.of(view.toResource()))
+                cluster.read(ReadGrantInputs::domains).stream()
                         .filter(one -> one.domain().equals(domain))
                         .findFirst()
                         .orElseThrow(() ->

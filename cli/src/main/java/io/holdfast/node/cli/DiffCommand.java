@@ -1,17 +1,16 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.node.extract.TreeDiff;
 import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -99,8 +98,8 @@ final class DiffCommand extends BackupReadCommand {
         output.note("From " + describe(older.piece()) + " to " + describe(newer.piece()) + ".");
         PieceReader one = backups.open(older.piece());
         PieceReader other = backups.open(newer.piece());
-        Optional<ManifestEntry> was = BackupReader.entry(one, older.path());
-        Optional<ManifestEntry> is = BackupReader.entry(other, newer.path());
+        Optional<ManifestEntry> was = one.entry(older.path());
+        Optional<ManifestEntry> is = other.entry(newer.path());
         if (was.isEmpty() && is.isEmpty()) {
             throw notInBackup(newer);
         }
@@ -138,8 +137,7 @@ final class DiffCommand extends BackupReadCommand {
     private BackupSelection before(BackupSource source, BackupSelection newer) {
         String path = what.contains(":") ? what.substring(what.indexOf(':') + 1) : "";
         List<PieceView> earlier =
-                source.all().stream()
-                        .filter(backup -> backup.client().equals(newer.piece().client()))
+                source.of(newer.piece().client().toString()).stream()
                         .filter(backup ->
                                 backup.backupTime().micros() < newer.piece().backupTime().micros())
                         .toList();
@@ -179,9 +177,7 @@ final class DiffCommand extends BackupReadCommand {
 
         @Override
         public void accept(TreeDiff.Change change) {
-            ManifestEntry entry =
-                    Objects.requireNonNull(
-                            change.after() == null ? change.before() : change.after());
+            ManifestEntry entry = change.entry();
             String kind = Letters.lower(change.kind().name());
             totals.merge(
                     kind,
@@ -206,7 +202,7 @@ final class DiffCommand extends BackupReadCommand {
         }
 
         private String path(byte[] below) {
-            return below.length == 0 ? top : top.replaceFirst("/?$", "/") + PathEscaper.of(below);
+            return below.length == 0 ? top : BackupSelection.join(top, PathEscaper.of(below));
         }
     }
 

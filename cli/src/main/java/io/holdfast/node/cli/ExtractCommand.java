@@ -85,7 +85,7 @@ final class ExtractCommand extends BackupReadCommand {
     int run(BackupReader backups, CommandOutput output) throws Exception {
         BackupSelection choice = choose(backups, what, at, output);
         BackupReader.Unlocked backup = backups.unlock(choice.piece());
-        if (BackupReader.entry(backups.open(choice.piece()), choice.path()).isEmpty()) {
+        if (backups.open(choice.piece()).entry(choice.path()).isEmpty()) {
             throw notInBackup(choice);
         }
         Path folder = target.toAbsolutePath().normalize();

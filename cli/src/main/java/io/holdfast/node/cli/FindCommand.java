@@ -1,11 +1,18 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.agent.orders.FileNameSearchPattern;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.extract.ManifestSearch;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -14,7 +21,7 @@ import picocli.CommandLine.Parameters;
         name = "find",
         description = {
             "Find files by name in all backups of all clients.",
-            "Each client's agent searches, and so learns the pattern. Exit code 0: found. 1: there is none. 6: not everything was searched."
+            "Each client's agent searches, and so learns the pattern; with --no-agent or --store, this command does. Exit code 0: found. 1: there is none. 6: not everything was searched."
         },
         footer = {
             "",
@@ -59,6 +66,59 @@ final class FindCommand extends ApiCommand {
                     "How long to wait for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
     private long patience;
 
+    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT)
+    private boolean withoutAgent;
+
+    @Mixin private BackupReadOptions reading = new BackupReadOptions();
+
+    @Override
+    boolean readsBackupsItself() {
+        return withoutAgent || reading.excludeAgent();
+    }
+
+    @Override
+    int runItself(CommandOutput output) throws Exception {
+        if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--limit is " + limit + ".",
+                    "Give 1 to " + FileNameSearchPattern.MAX_PATHS + ".");
+        }
+        ManifestSearch search = new ManifestSearch(new FileNameSearchPattern(pattern));
+        try (BackupReader backups = reading.open(options, output);
+                CommandOutput.Progress progress = output.progress()) {
+            for (List<PieceView> own :
+                    backups.all(client).stream()
+                            .collect(Collectors.groupingBy(PieceView::client))
+                            .values()) {
+                search.searchClient(
+                        at == null ? own : asItWas(own, TimeOptions.micros(at)),
+                        backup -> {
+                            PieceReader piece = backups.open(backup);
+                            progress.show(
+                                    backup.clientName()
+                                            + ", backup of "
+                                            + CliFormat.time(backup.backupTime()));
+                            return piece;
+                        });
+            }
+        }
+        return show(search.view(limit), output);
+    }
+
+    /** Of backups, newest first: those until a time, down to the first that has all its client's sources. */
+    private static List<PieceView> asItWas(List<PieceView> backups, long micros) {
+        List<PieceView> until =
+                backups.stream().filter(backup -> backup.backupTime().micros() <= micros).toList();
+        long incomplete =
+                until.stream()
+                        .takeWhile(backup ->
+                                !backup.lacks().isEmpty()
+                                        || backup.optional().containsKey("partial"))
+                        .count();
+        return until.stream().limit(incomplete + 1).toList();
+    }
+
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         FindApi.Search search =
@@ -75,6 +135,10 @@ final class FindCommand extends ApiCommand {
                 found = cluster.read(api -> api.find(search));
             }
         }
+        return show(found, output);
+    }
+
+    private static int show(FoundView found, CommandOutput output) {
         output.result(found, text(found));
         if (!found.gaps().isEmpty()) {
             return ExitCode.INCOMPLETE;

@@ -3,7 +3,6 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -52,34 +51,20 @@ final class LsCommand extends ApiCommand {
             description = "Whose agent opens it. Default: the backup's own client.")
     private @Nullable String via;
 
-    @Option(
-            names = "--passphrase-file",
-            paramLabel = "FILE",
-            description =
-                    "For a backup of another client. First line: the passphrase that opens the data key. Default: ask.")
-    private @Nullable Path passphraseFile;
-
-    @Option(
-            names = "--no-agent",
-            description = "Decrypt the names here, with the passphrase: for a client that is gone.")
+    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT)
     private boolean withoutAgent;
 
-    @Mixin private StoreOptions stores = new StoreOptions();
-
-    @Option(names = "--mbr", paramLabel = "FILE", description = BackupReadCommand.MBR)
-    private @Nullable Path mbr;
+    @Mixin private BackupReadOptions reading = new BackupReadOptions();
 
     @Override
     boolean readsBackupsItself() {
-        return withoutAgent || stores.isGiven();
+        return withoutAgent || reading.excludeAgent();
     }
 
     @Override
     int runItself(CommandOutput output) throws Exception {
-        BackupSource source =
-                stores.isGiven() ? stores.open(mbr, output) : new ClusterBackups(connect());
-        try (BackupReader backups = new BackupReader(source, passphraseFile)) {
-            BackupSelection choice = source.find(what, at);
+        try (BackupReader backups = reading.open(options, output)) {
+            BackupSelection choice = backups.source().find(what, at);
             show(backups.list(choice.piece(), path(choice), recursive), path(choice), output);
             return ExitCode.DONE;
         }
@@ -99,7 +84,7 @@ final class LsCommand extends ApiCommand {
         String grant =
                 via == null
                         ? null
-                        : ReadGrantIssuer.make(cluster, piece, via, passphraseFile, output);
+                        : ReadGrantIssuer.make(cluster, piece, via, reading.passphraseFile, output);
         List<EntryView> entries =
                 cluster.read(
                         api -> api.ls(new Requests.Listing(piece, path, recursive, via, grant)));

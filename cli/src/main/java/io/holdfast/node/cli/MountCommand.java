@@ -65,13 +65,7 @@ final class MountCommand extends BackupReadCommand {
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws IOException, InterruptedException {
-        List<PieceView> shown =
-                backups.source().all().stream()
-                        .filter(b ->
-                                client == null
-                                        || client.equals(b.clientName())
-                                        || client.equals(b.client().toString()))
-                        .toList();
+        List<PieceView> shown = backups.all(client);
         if (shown.isEmpty()) {
             throw new CliException(
                     ExitCode.FAILED,

@@ -101,8 +101,7 @@ final class StoreBackups implements BackupSource {
         return !damage.isEmpty();
     }
 
-    @Override
-    public List<PieceView> all() {
+    List<PieceView> all() {
         return headers.values().stream().map(header -> view(header.record())).toList();
     }
 
@@ -128,7 +127,11 @@ final class StoreBackups implements BackupSource {
     }
 
     /** The backups of the client with this name or id, newest first. @throws CliException when it has none */
-    List<PieceView> of(String client) {
+    @Override
+    public List<PieceView> of(@Nullable String client) {
+        if (client == null) {
+            return all();
+        }
         List<PieceView> own = all().stream().filter(backup -> isOf(backup, client)).toList();
         if (own.isEmpty()) {
             throw notFound("of a client " + client);

@@ -1,14 +1,17 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.api.ApiException;
+import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -17,7 +20,7 @@ import picocli.CommandLine.Parameters;
         name = "versions",
         description = {
             "List the backed-up versions of a file, newest first.",
-            "Two backups have the same version when its content, time and permissions are the same."
+            "Two backups have the same version when its content, time and permissions are the same. If the client's agent is gone, add --no-agent."
         },
         footer = {"", "Example: holdfast versions db1:/etc/fstab"})
 final class VersionsCommand extends ApiCommand {
@@ -51,22 +54,73 @@ final class VersionsCommand extends ApiCommand {
         }
     }
 
+    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT)
+    private boolean withoutAgent;
+
+    @Mixin private BackupReadOptions reading = new BackupReadOptions();
+
     @Override
-    int run(ClusterClient cluster, CommandOutput output) {
-        BackupSelection newest = BackupSelection.find(cluster, file, null);
+    boolean readsBackupsItself() {
+        return withoutAgent || reading.excludeAgent();
+    }
+
+    /** Lists the chosen path of a backup; empty when the file was not there yet, or not any more. */
+    private interface Lister {
+        Optional<List<EntryView>> list(BackupSelection choice) throws IOException;
+    }
+
+    @Override
+    int run(ClusterClient cluster, CommandOutput output) throws IOException {
+        UUID client = BackupSelection.find(cluster, file, null).piece().client();
+        return show(
+                BackupSelection.having(cluster, client, path()),
+                choice ->
+                        BackupSelection.ifFound(() ->
+                                cluster.read(api ->
+                                        api.ls(
+                                                new Requests.Listing(
+                                                        choice.piece().piece(),
+                                                        choice.path(),
+                                                        false,
+                                                        null,
+                                                        null)))),
+                output);
+    }
+
+    @Override
+    int runItself(CommandOutput output) throws Exception {
+        try (BackupReader backups = reading.open(options, output)) {
+            String client = backups.source().find(file, null).piece().client().toString();
+            return show(
+                    BackupSelection.having(backups.all(client).stream(), path()),
+                    choice -> {
+                        try {
+                            return Optional.of(backups.list(choice.piece(), choice.path(), false));
+                        } catch (PieceListingJob.NotFound e) {
+                            return Optional.empty();
+                        }
+                    },
+                    output);
+        }
+    }
+
+    private String path() {
         if (!file.contains(":/")) {
             throw new CliException(
                     ExitCode.USAGE, "'" + file + "' names no file.", "Name one: CLIENT:/PATH.");
         }
-        List<BackupSelection> all =
-                BackupSelection.having(
-                        cluster, newest.piece().client(), file.substring(file.indexOf(':') + 1));
+        return file.substring(file.indexOf(':') + 1);
+    }
+
+    private int show(List<BackupSelection> all, Lister lister, CommandOutput output)
+            throws IOException {
         List<Version> versions = new ArrayList<>();
         int looked = Math.min(limit, all.size());
         try (CommandOutput.Progress progress = output.progress()) {
             for (int i = 0; i < looked; i++) {
                 progress.show("Backup " + (i + 1) + " of " + looked);
-                add(versions, cluster, all.get(i));
+                BackupSelection choice = all.get(i);
+                lister.list(choice).ifPresent(found -> add(versions, choice, found));
             }
         }
         CliFormat.Table table =
@@ -100,24 +154,7 @@ final class VersionsCommand extends ApiCommand {
                         && choice.piece().root().endsWith("/" + found.path());
     }
 
-    private void add(List<Version> versions, ClusterClient cluster, BackupSelection choice) {
-        List<EntryView> found;
-        try {
-            found =
-                    cluster.read(api ->
-                            api.ls(
-                                    new Requests.Listing(
-                                            choice.piece().piece(),
-                                            choice.path(),
-                                            false,
-                                            null,
-                                            null)));
-        } catch (ApiException e) {
-            if (e.kind() == ApiException.Kind.NOT_FOUND) {
-                return; // the file was not there yet, or not any more
-            }
-            throw e;
-        }
+    private void add(List<Version> versions, BackupSelection choice, List<EntryView> found) {
         if (found.size() != 1 || !isMeant(found.getFirst(), choice)) {
             throw new CliException(
                     ExitCode.USAGE,

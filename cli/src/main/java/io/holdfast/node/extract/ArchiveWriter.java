@@ -2,6 +2,8 @@ package io.holdfast.node.extract;
 
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.tree.FileContent;
+import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.StoreException;

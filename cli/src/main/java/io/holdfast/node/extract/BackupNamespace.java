@@ -4,6 +4,7 @@ import com.google.common.base.Splitter;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.tree.TextNames;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.node.api.PieceView;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.holdfast.node.extract;
 
+import io.holdfast.agent.tree.TextNames;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.OutputStream;
 import java.nio.file.attribute.FileTime;
@@ -34,9 +35,7 @@ public final class ZipWriter extends ArchiveWriter<ZipArchiveEntry> {
         if (!folder && !link && entry.type() != ManifestEntry.Type.FILE) {
             return Optional.empty();
         }
-        // Windows takes a backslash for a separator, with which a name could lead out of the
-        // target.
-        String name = TextNames.of(path).replace("\\", "%5C");
+        String name = TextNames.inZip(path);
         ZipArchiveEntry header = new ZipArchiveEntry(name + (folder ? "/" : ""));
         header.setUnixMode(mode(entry));
         header.setSize(link ? entry.linkTarget().length : entry.size());

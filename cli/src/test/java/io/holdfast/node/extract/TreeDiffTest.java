@@ -4,12 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.CompareOrder;
+import io.holdfast.agent.proto.v1.CompareReply;
+import io.holdfast.agent.tree.ChangeLister;
+import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -122,5 +127,29 @@ class TreeDiffTest {
                     .isEqualTo(n >= 10_000 && n < 19_000);
             assertThat(memory.reads).as("the index and one part").isEqualTo(2);
         }
+    }
+
+    @Test
+    void lengthsAloneDoNotChangeAFile() throws IOException {
+        MemoryPiece pieces = new MemoryPiece();
+        Reference chunk = pieces.chunk(new byte[100]);
+        List<PieceReader> both = new ArrayList<>();
+        for (int length : new int[] {0, 100}) {
+            both.add(
+                    pieces.open(
+                            ManifestEntry.file(
+                                    new byte[] {'f'},
+                                    MemoryPiece.PLAIN,
+                                    10_000,
+                                    0,
+                                    Collections.nCopies(100, chunk.withLength(length)))));
+        }
+        List<CompareReply> changes = new ArrayList<>();
+        ChangeLister.run(
+                CompareOrder.newBuilder().setLimit(9).build(),
+                both.get(0),
+                both.get(1),
+                changes::add);
+        assertThat(changes).isEmpty();
     }
 }

@@ -4,8 +4,10 @@ import io.holdfast.agent.child.ChildProcessJobRunner;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.orders.ReadGrantCrypto;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.piece.UploadRateLimiter;
@@ -18,14 +20,12 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.stream.StreamBackup;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.Source;
-import io.holdfast.storage.client.PoolClient;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.auth.JobTickets;
@@ -93,18 +93,7 @@ final class JobTaskFactory {
                                     "Refused level '" + what.getLevel() + "'",
                                     "Use full or incremental");
                 };
-        Chunking chunking =
-                new Chunking(
-                        what.getChunking().getMin(),
-                        what.getChunking().getAverage(),
-                        what.getChunking().getMax(),
-                        what.getChunking().getNormalization());
-        PieceWriter.Spec piece =
-                new PieceWriter.Spec(
-                        id,
-                        WireCodec.record(
-                                WireCodec.uuid(what.getPiece(), "backup id"), what.getFields()),
-                        chunking);
+        PieceWriter.Spec piece = PieceWriter.Spec.of(id, what);
         ClientKeys keys = options.keys().get();
         Method.Backup backup = new Method.Backup(input, piece, keys, incremental, epoch, what);
         Method.Transfer transfer =
@@ -237,6 +226,33 @@ final class JobTaskFactory {
                 store.getTicket());
     }
 
+    /** One of the client's own pieces, with the session that reads it. */
+    record OwnPiece(JobStorage session, PieceReader piece) implements AutoCloseable {
+        @Override
+        public void close() {
+            piece.close();
+            session.close();
+        }
+    }
+
+    /** Opens the one piece that a ticket names. */
+    OwnPiece open(FindStore store, Epoch epoch, JobMonitor monitor) throws IOException {
+        ChunkId header = WireCodec.chunkId(JobTickets.read(store.getTicket()).getPieces());
+        JobStorage session = session(store, epoch);
+        try {
+            return new OwnPiece(
+                    session,
+                    PieceReader.open(
+                            session,
+                            piece -> piece.open(options.keys().get()),
+                            header,
+                            monitor::checkCancelled));
+        } catch (IOException | RuntimeException e) {
+            session.close();
+            throw e;
+        }
+    }
+
     /** What opens a piece: the client's own keys, or what another one has granted. */
     PieceKey key(boolean granted, Grant grant) {
         return granted
@@ -244,13 +260,8 @@ final class JobTaskFactory {
                 : piece -> piece.open(options.keys().get());
     }
 
-    /** The storage of an order; or the pool that serves in its name, where the ticket has a map. */
     StorageTarget storage(Endpoint named, TicketBody ticket, Epoch epoch) {
-        return ticket.getPool().isEmpty()
-                ? client(named, ticket.getStorage(), epoch)
-                : new PoolClient(
-                        PoolMap.parse(ticket.getPool()),
-                        member -> client(member.endpoint(), member.node(), epoch));
+        return StorageTarget.of(named, ticket, (endpoint, id) -> client(endpoint, id, epoch));
     }
 
     private StorageClient client(Endpoint storage, String id, Epoch epoch) {

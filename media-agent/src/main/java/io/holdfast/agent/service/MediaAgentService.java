@@ -14,6 +14,7 @@ import io.holdfast.agent.find.FileNameIndex;
 import io.holdfast.agent.find.IndexSearch;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
+import io.holdfast.agent.orders.DownloadPermit;
 import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -23,8 +24,12 @@ import io.holdfast.agent.proto.v1.AcknowledgeReply;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.CancelReply;
 import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.agent.proto.v1.CompareOrder;
+import io.holdfast.agent.proto.v1.CompareReply;
 import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.agent.proto.v1.DownloadOrder;
+import io.holdfast.agent.proto.v1.DownloadReply;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.FindReply;
@@ -41,9 +46,12 @@ import io.holdfast.agent.proto.v1.PushReply;
 import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
+import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.push.PackageReceiver;
 import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.agent.tree.ChangeLister;
+import io.holdfast.agent.tree.DownloadWriter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.StoreException;
@@ -275,7 +283,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             return;
         }
         ServerCallStreamObserver<JobEvent> call = (ServerCallStreamObserver<JobEvent>) events;
-        Stream<JobEvent> stream = new Stream<>(call);
+        ReplyStream<JobEvent> stream = new ReplyStream<>(call);
         Thread.ofVirtual()
                 .name("watch-" + job.id())
                 .start(() -> {
@@ -286,54 +294,6 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                         Thread.currentThread().interrupt();
                     }
                 });
-    }
-
-    /** A stream of replies that waits until there is room. */
-    private static final class Stream<T> {
-        private final ServerCallStreamObserver<T> call;
-        private boolean gone;
-
-        /** Is cancelled when nobody listens any more. */
-        private final JobMonitor monitor = new JobMonitor((_, _, _) -> {});
-
-        Stream(ServerCallStreamObserver<T> call) {
-            this.call = call;
-            call.setOnReadyHandler(this::wake);
-            call.setOnCancelHandler(this::leave);
-        }
-
-        private synchronized void wake() {
-            notifyAll();
-        }
-
-        private synchronized void leave() {
-            gone = true;
-            monitor.cancel();
-            notifyAll();
-        }
-
-        /** False when nobody listens any more. */
-        synchronized boolean send(T message) throws InterruptedException {
-            while (!gone && !call.isReady()) {
-                wait(1_000);
-            }
-            if (!gone) {
-                call.onNext(message);
-            }
-            return !gone;
-        }
-
-        synchronized void complete() {
-            if (!gone) {
-                call.onCompleted();
-            }
-        }
-
-        synchronized void fail(Throwable e) {
-            if (!gone) {
-                call.onError(RpcErrors.fromHandler(e));
-            }
-        }
     }
 
     /** The job of an order: the one that runs, the one that ended, or a new one. */
@@ -498,7 +458,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void list(ListOrder order, StreamObserver<ListEntry> entries) {
-        Stream<ListEntry> stream = new Stream<>((ServerCallStreamObserver<ListEntry>) entries);
+        ReplyStream<ListEntry> stream =
+                new ReplyStream<>((ServerCallStreamObserver<ListEntry>) entries);
         Endpoint storage;
         Epoch epoch;
         PieceKey key = orders.key(order.hasGrant(), order.getGrant());
@@ -557,30 +518,79 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void find(FindOrder order, StreamObserver<FindReply> replies) {
-        Stream<FindReply> stream = new Stream<>((ServerCallStreamObserver<FindReply>) replies);
+        stream(
+                "finding names",
+                order.getContext(),
+                replies,
+                (epoch, _, send) -> {
+                    IndexSearch.Result found =
+                            names.find(order, store -> orders.session(store, epoch));
+                    send.accept(FindReply.newBuilder().setSummary(found.summary()).build());
+                    found.paths()
+                            .forEach(path ->
+                                    send.accept(FindReply.newBuilder().setPath(path).build()));
+                });
+    }
+
+    @Override
+    public void compare(CompareOrder order, StreamObserver<CompareReply> replies) {
+        stream(
+                "comparing backups",
+                order.getContext(),
+                replies,
+                (epoch, monitor, send) -> {
+                    try (var older = orders.open(order.getOlder(), epoch, monitor);
+                            var newer = orders.open(order.getNewer(), epoch, monitor)) {
+                        ChangeLister.run(order, older.piece(), newer.piece(), send);
+                    }
+                });
+    }
+
+    @Override
+    public void download(DownloadOrder order, StreamObserver<DownloadReply> replies) {
+        stream(
+                "downloading",
+                order.getContext(),
+                replies,
+                (epoch, monitor, send) -> {
+                    DownloadPermit permit = DownloadPermit.verify(order, options.tls());
+                    try (var own = orders.open(order.getPiece(), epoch, monitor)) {
+                        DownloadWriter.run(permit, own.piece(), send);
+                    }
+                });
+    }
+
+    private interface StreamedAnswer<T> {
+        void send(Epoch epoch, JobMonitor monitor, Consumer<T> replies)
+                throws IOException, InterruptedException;
+    }
+
+    /** Answers a node's call from a thread of its own. */
+    private <T> void stream(
+            String what,
+            RequestContext context,
+            StreamObserver<T> replies,
+            StreamedAnswer<T> answer) {
+        ReplyStream<T> stream = new ReplyStream<>((ServerCallStreamObserver<T>) replies);
         try {
-            PeerIdentity.currentIn(SERVERS, "finding names");
-            Epoch epoch = check.accept(order.getContext()).epoch();
-            Thread.ofVirtual().name("find").start(() -> search(order, epoch, stream));
+            PeerIdentity.currentIn(SERVERS, what);
+            Epoch epoch = check.accept(context).epoch();
+            Thread.ofVirtual().name(what).start(() -> send(answer, epoch, stream));
         } catch (RuntimeException e) {
             stream.fail(e);
         }
     }
 
-    private void search(FindOrder order, Epoch epoch, Stream<FindReply> stream) {
+    private static <T> void send(StreamedAnswer<T> answer, Epoch epoch, ReplyStream<T> stream) {
         try {
-            IndexSearch.Result found = names.find(order, store -> orders.session(store, epoch));
-            sendEntry(stream, FindReply.newBuilder().setSummary(found.summary()).build());
-            found.paths()
-                    .forEach(path ->
-                            sendEntry(stream, FindReply.newBuilder().setPath(path).build()));
+            answer.send(epoch, stream.monitor, reply -> sendEntry(stream, reply));
             stream.complete();
         } catch (IOException | InterruptedException | RuntimeException e) {
             stream.fail(told(e));
         }
     }
 
-    private static <T> void sendEntry(Stream<T> stream, T entry) {
+    private static <T> void sendEntry(ReplyStream<T> stream, T entry) {
         try {
             if (!stream.send(entry)) {
                 throw new CancellationException("the caller has disconnected");

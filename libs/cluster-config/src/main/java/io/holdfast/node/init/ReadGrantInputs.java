@@ -61,20 +61,29 @@ public record ReadGrantInputs(
                                 view,
                                 api.sealedPiece(piece),
                                 AgentPublicKey.all(client),
-                                resources(api, Resource.Type.DOMAIN_KEY)
-                                        .map(DomainKeyResource::of)
-                                        .toList()));
+                                domains(api)));
     }
 
     /** The same for the references of a group restore, whose readers get their keys in another way. */
     public static List<ReadGrantInputs> prepare(NodeApi api, List<PieceView> pieces) {
-        List<DomainKeyResource> domains =
-                resources(api, Resource.Type.DOMAIN_KEY).map(DomainKeyResource::of).toList();
+        List<DomainKeyResource> domains = domains(api);
         return pieces.stream()
                 .map(view ->
                         new ReadGrantInputs(
                                 view, api.sealedPiece(view.piece()), List.of(), domains))
                 .toList();
+    }
+
+    /** The keys that the passphrase opens. @throws ApiException when the node keeps them from this caller */
+    public static List<DomainKeyResource> domains(NodeApi api) {
+        List<DomainKeyResource> all =
+                resources(api, Resource.Type.DOMAIN_KEY).map(DomainKeyResource::of).toList();
+        if (all.stream().anyMatch(key -> key.slots().isEmpty())) {
+            throw ApiException.forbidden(
+                    "Refused: you may not open a client's backups for another client, or with the passphrase",
+                    "Ask somebody with the role DR operator or administrator to do it");
+        }
+        return all;
     }
 
     private static Stream<Resource> resources(NodeApi api, Resource.Type type) {

@@ -31,7 +31,7 @@ public final class HeapGuard {
      *
      * @throws JobFailed when there is no such room
      */
-    void require(long bytes) throws JobFailed {
+    public void require(long bytes) throws JobFailed {
         if (fits(bytes, 8)) {
             return;
         }

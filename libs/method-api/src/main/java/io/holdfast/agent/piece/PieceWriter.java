@@ -1,5 +1,6 @@
 package io.holdfast.agent.piece;
 
+import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.Chunker;
@@ -10,6 +11,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -54,6 +56,20 @@ public final class PieceWriter {
         /** A piece of one source. */
         public Spec(UUID job, CatalogRecord record, Chunking chunking) {
             this(job, record, chunking, Beside.NOTHING);
+        }
+
+        /** The piece that a node has ordered. */
+        public static Spec of(UUID job, BackupOrder order) {
+            var sizes = order.getChunking();
+            return new Spec(
+                    job,
+                    WireCodec.record(
+                            WireCodec.uuid(order.getPiece(), "backup id"), order.getFields()),
+                    new Chunking(
+                            sizes.getMin(),
+                            sizes.getAverage(),
+                            sizes.getMax(),
+                            sizes.getNormalization()));
         }
     }
 

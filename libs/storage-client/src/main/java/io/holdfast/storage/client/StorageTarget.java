@@ -2,13 +2,17 @@ package io.holdfast.storage.client;
 
 import io.holdfast.agent.proto.v1.OpenSessionRequest;
 import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiFunction;
 
 /** The client interface to one storage ({@link StorageClient}, which documents each call) or to a pool ({@link PoolClient}). Thread-safe. */
 public interface StorageTarget {
@@ -105,4 +109,16 @@ public interface StorageTarget {
 
     /** Returns the store's size and free space. */
     StoreStatus status() throws RemoteException;
+
+    /** The storage of an order; or the pool that serves in its name, where the ticket has a map. */
+    static StorageTarget of(
+            Endpoint named,
+            TicketBody ticket,
+            BiFunction<Endpoint, String, StorageClient> clients) {
+        return ticket.getPool().isEmpty()
+                ? clients.apply(named, ticket.getStorage())
+                : new PoolClient(
+                        PoolMap.parse(ticket.getPool()),
+                        member -> clients.apply(member.endpoint(), member.node()));
+    }
 }

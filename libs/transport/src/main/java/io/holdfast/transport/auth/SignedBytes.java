@@ -2,11 +2,11 @@ package io.holdfast.transport.auth;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.standard.Permission;
+import io.holdfast.standard.Rights;
 import io.holdfast.transport.tls.CertifiedRights;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.ByteArrayInputStream;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.Signature;
 import java.security.cert.CertificateException;
@@ -14,6 +14,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Bytes that a member of the cluster has signed with the key of its certificate: ECDSA with SHA-256 over a
@@ -35,7 +36,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initSign(signer.key());
-            update(signature, purpose, bytes);
+            signature.update(message(purpose, bytes).asReadOnlyByteBuffer());
             List<ByteString> chain = new ArrayList<>();
             for (X509Certificate certificate : signer.chain()) {
                 chain.add(ByteString.copyFrom(certificate.getEncoded()));
@@ -46,10 +47,8 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
         }
     }
 
-    private static void update(Signature signature, String purpose, ByteString bytes)
-            throws GeneralSecurityException {
-        signature.update((purpose + "\0").getBytes(StandardCharsets.US_ASCII));
-        signature.update(bytes.asReadOnlyByteBuffer());
+    private static ByteString message(String purpose, ByteString bytes) {
+        return ByteString.copyFromUtf8(purpose + "\0").concat(bytes);
     }
 
     /**
@@ -59,6 +58,25 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
      * @throws GeneralSecurityException when nobody of this cluster has, or they are others
      */
     public PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial judge)
+            throws GeneralSecurityException {
+        return verify(
+                message(purpose, bytes), judge, rights -> rights.maySomewhere(Permission.RESTORE));
+    }
+
+    /** Verifies the text of a signed REST request, whose signer must be a data owner or an operator who may restore. */
+    public void requireRestorer(ByteString text, TlsMaterial judge)
+            throws GeneralSecurityException {
+        PeerIdentity signer =
+                verify(
+                        text,
+                        judge,
+                        rights -> rights.isOwner() || rights.maySomewhere(Permission.RESTORE));
+        if (!signer.role().equals(PeerIdentity.OPERATOR)) {
+            throw new CertificateException(signer + " has signed it, who is not a person");
+        }
+    }
+
+    private PeerIdentity verify(ByteString message, TlsMaterial judge, Predicate<Rights> suffice)
             throws GeneralSecurityException {
         if (chain.isEmpty() || chain.size() > MAX_CHAIN) {
             throw new CertificateException("it shows " + chain.size() + " certificates");
@@ -76,12 +94,12 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
         // Operators sign grants here, for one client or a group; and statements, for which the
         // caller asks more.
         if (signer.role().equals(PeerIdentity.OPERATOR)
-                && !CertifiedRights.of(certificates.getFirst()).maySomewhere(Permission.RESTORE)) {
+                && !suffice.test(CertifiedRights.of(certificates.getFirst()))) {
             throw new CertificateException(signer + " has signed it, without restore permission");
         }
         Signature check = Signature.getInstance(ALGORITHM);
         check.initVerify(certificates.getFirst().getPublicKey());
-        update(check, purpose, bytes);
+        check.update(message.asReadOnlyByteBuffer());
         if (!check.verify(signature.toByteArray())) {
             throw new CertificateException("its signature is not that of " + signer);
         }

@@ -1,4 +1,4 @@
-package io.holdfast.node.extract;
+package io.holdfast.agent.tree;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
@@ -44,10 +44,12 @@ public final class TreeDiff {
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     public record Change(
-            Kind kind,
-            byte[] path,
-            @Nullable ManifestEntry before,
-            @Nullable ManifestEntry after) {}
+            Kind kind, byte[] path, @Nullable ManifestEntry before, @Nullable ManifestEntry after) {
+        /** The entry as it was last. */
+        public ManifestEntry entry() {
+            return Objects.requireNonNull(after == null ? before : after);
+        }
+    }
 
     /** Takes the changes, a folder before what is in it. */
     public interface Sink {

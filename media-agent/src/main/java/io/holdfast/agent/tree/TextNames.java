@@ -1,4 +1,4 @@
-package io.holdfast.node.extract;
+package io.holdfast.agent.tree;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,18 +7,23 @@ import io.holdfast.common.PathEscaper;
 import java.util.List;
 
 /** File names for interfaces that take only text. */
-final class TextNames {
+public final class TextNames {
     private TextNames() {}
 
     /** A name in UTF-8 as it is; any other as {@link PathEscaper} spells it. */
-    static String of(byte[] name) {
+    public static String of(byte[] name) {
         return Utf8.isWellFormed(name) ? new String(name, UTF_8) : PathEscaper.of(name);
     }
 
     /** The names that {@link #of} turns into this text, the literal one first. */
-    static List<byte[]> readings(String text) {
+    public static List<byte[]> readings(String text) {
         return PathEscaper.readings(text).reversed().stream()
                 .filter(name -> of(name).equals(text))
                 .toList();
+    }
+
+    /** The same without backslashes. Windows takes them for separators, with which a name could lead out of the target. */
+    public static String inZip(byte[] path) {
+        return of(path).replace("\\", "%5C");
     }
 }

@@ -1,4 +1,4 @@
-package io.holdfast.node.extract;
+package io.holdfast.agent.tree;
 
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkPosition;

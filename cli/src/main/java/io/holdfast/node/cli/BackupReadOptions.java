@@ -1,0 +1,66 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.agent.config.ClientKeysFile;
+import io.holdfast.chunk.ClientKeys;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Where a command that decrypts backups itself takes them from, and with which keys. */
+final class BackupReadOptions {
+    /** What the help says of the option that makes a command decrypt names itself. */
+    static final String NO_AGENT =
+            "Decrypt the names here, with the passphrase: for a client that is gone.";
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "First line: the passphrase, where one is needed. Default: ask.")
+    @Nullable Path passphraseFile;
+
+    @Option(
+            names = "--agent-config",
+            paramLabel = "FILE",
+            description =
+                    "On a client: its agent.json. Its own keys open its backups, instead of the passphrase.")
+    private @Nullable Path agentConfig;
+
+    @Mixin private StoreOptions stores = new StoreOptions();
+
+    @Option(
+            names = "--mbr",
+            paramLabel = "FILE",
+            description =
+                    "With --store: a node's mbr.json. Needed only for a store of release 0.2.")
+    private @Nullable Path mbr;
+
+    /** Whether an option is given of which an agent could make no use. */
+    boolean excludeAgent() {
+        return stores.isGiven() || agentConfig != null;
+    }
+
+    BackupReader open(CommonOptions common, CommandOutput output)
+            throws IOException, InterruptedException {
+        ClientKeys own = agentConfig == null ? null : keys(agentConfig);
+        return new BackupReader(
+                stores.isGiven()
+                        ? stores.open(mbr, output)
+                        : new ClusterBackups(ClusterClient.open(common.context(), output::note)),
+                passphraseFile,
+                own);
+    }
+
+    private static ClientKeys keys(Path config) throws IOException {
+        try {
+            return ClientKeysFile.load(AgentConfig.load(config).identityDir());
+        } catch (AgentConfig.Invalid e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    e.problems().getFirst().replaceFirst(";.*", "") + ".",
+                    "Name the file that the agent is started with.");
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.holdfast.agent.orders;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.DownloadOrder;
+import io.holdfast.agent.proto.v1.SignedStatement;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.SignedBytes;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.security.GeneralSecurityException;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * What a person has asked to download. An agent gives plain bytes to a node only for two signatures, neither of which a node's key can
+ * make: an administrator's consent to downloads from this client, and the person's request.
+ *
+ * @param path below the backup's root
+ */
+public record DownloadPermit(UUID piece, String path) {
+    /** The free field of a client that holds the consent. */
+    public static final String CONSENT = "downloads";
+
+    private static final String PURPOSE = "holdfast downloads 1";
+
+    /** Twice the difference that clocks may have. */
+    private static final Duration LIFE = Duration.ofMinutes(10);
+
+    /** The value of {@link #CONSENT}. */
+    public static String consent(UUID client, TlsMaterial administrator) {
+        SignedBytes signed = SignedBytes.sign(PURPOSE, WireCodec.bytes(client), administrator);
+        return Base64.getEncoder()
+                .encodeToString(
+                        SignedStatement.newBuilder()
+                                .setSignature(signed.signature())
+                                .addAllChain(signed.chain())
+                                .build()
+                                .toByteArray());
+    }
+
+    /** A client's consent, not verified; empty when downloads are off. */
+    public static Optional<SignedStatement> consentOf(Resource client) {
+        String field = client.optional().getOrDefault(CONSENT, "");
+        try {
+            return field.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(SignedStatement.parseFrom(Base64.getDecoder().decode(field)));
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Checks both signatures of an order. @throws RuntimeException that tells the caller why it is refused */
+    public static DownloadPermit verify(DownloadOrder order, TlsMaterial agent) {
+        try {
+            signed(order.getConsent())
+                    .requireAdministrator(
+                            PURPOSE,
+                            WireCodec.bytes(UUID.fromString(agent.identity().id())),
+                            agent);
+        } catch (GeneralSecurityException e) {
+            throw RpcErrors.refused(
+                    "The consent to downloads is not valid: " + e.getMessage(),
+                    "Let an administrator give it again: holdfast downloads on CLIENT");
+        }
+        try {
+            ByteString text = order.getPermit().getBody();
+            signed(order.getPermit()).requireRestorer(text, agent);
+            String head =
+                    String.join(
+                            "\n",
+                            "holdfast request 1",
+                            agent.identity().cluster().toString(),
+                            "POST /api/v1/downloads",
+                            Hashing.sha256().hashBytes(order.getRequest().toByteArray()).toString(),
+                            "");
+            if (!text.toStringUtf8().startsWith(head)) {
+                throw new GeneralSecurityException("another request was signed");
+            }
+            Instant time =
+                    Instant.parse(
+                            text.toStringUtf8()
+                                    .substring(head.length())
+                                    .lines()
+                                    .findFirst()
+                                    .orElse(""));
+            if (Duration.between(time, agent.clock().instant()).abs().compareTo(LIFE) > 0) {
+                throw new GeneralSecurityException(
+                        "it was signed at "
+                                + time
+                                + ", and the client's clock says "
+                                + agent.clock().instant());
+            }
+            JsonView request = new JsonView(Json.parse(order.getRequest().toStringUtf8()), "");
+            return new DownloadPermit(request.get("piece").uuid(), request.get("path").string());
+        } catch (GeneralSecurityException | DateTimeException | FormatException e) {
+            throw RpcErrors.refused(
+                    "The permit for this download is not valid: " + e.getMessage(),
+                    "Start the download again");
+        }
+    }
+
+    private static SignedBytes signed(SignedStatement statement) {
+        return new SignedBytes(statement.getSignature(), statement.getChainList());
+    }
+}
