@@ -9,6 +9,7 @@ import static io.holdfast.standard.Permission.RESTORE;
 import static io.holdfast.standard.Permission.VIEW;
 
 import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.FindApi;
@@ -17,6 +18,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
@@ -39,6 +41,7 @@ final class AccessRules {
         cluster();
         clients();
         files();
+        contents();
         groups();
         whole(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
         people();
@@ -169,8 +172,7 @@ final class AccessRules {
                 "pushMethods",
                 MethodApi.Push.class,
                 (r, push) -> r.forClient(push.client()).pushMethods(push));
-        somewhere(RESTORE, "sealedPiece", AccessRules::sealedPiece);
-        somewhere(RESTORE, "frames", AccessRules::sealedPiece);
+
         judged(
                 RESTORE,
                 "startRestore",
@@ -229,13 +231,29 @@ final class AccessRules {
                 });
     }
 
-    /** It is of use only with the sealed keys, which {@link ScopedViews} keeps from most. */
-    private static Object sealedPiece(ClientScope scope, Apis.Call call) {
-        ClientScope moves = scope.to(MOVE);
-        if (!moves.isAll()) {
-            throw moves.refusal("open a client's backups for another client");
-        }
-        return call.on(scope.api());
+    /** Headers and frames are of use only with the client's keys, or with the sealed ones that {@link ScopedViews} keeps from most. */
+    private void contents() {
+        scoped(RESTORE, "sealedPiece", UUID.class, (r, id) -> r.forPiece(id).sealedPiece(id));
+        scoped(
+                RESTORE,
+                "frames",
+                PieceApi.FrameRequest.class,
+                (r, a) -> r.forPiece(a.piece()).frames(a));
+        scoped(
+                RESTORE,
+                "changes",
+                BrowseApi.Comparison.class,
+                (r, a) -> {
+                    var _ = r.forPiece(a.since());
+                    return r.forPiece(a.piece()).changes(a);
+                });
+        scoped(RESTORE, "downloadable", UUID.class, (r, id) -> r.forPiece(id).downloadable(id));
+        scoped(
+                RESTORE,
+                "startDownload",
+                BrowseApi.DownloadRequest.class,
+                (r, a) -> r.forPiece(a.piece()).startDownload(a));
+        somewhere(RESTORE, "readDownload", (scope, call) -> call.on(scope.api()));
     }
 
     /** A job is stopped by whoever could have started it. */

@@ -2,6 +2,7 @@ package io.holdfast.node.access;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
@@ -64,7 +65,12 @@ final class OwnerAccessRules {
     Object answer(Apis.Call call) {
         return switch (call.name()) {
             // They tell of no client, or are made of the caller's own alone.
-            case "standing", "systems", "changeOwnAccount", "settings", "changeSettings" ->
+            case "standing",
+                    "systems",
+                    "changeOwnAccount",
+                    "settings",
+                    "changeSettings",
+                    "readDownload" ->
                     call.on(node);
             case "messages" -> node.messages(client(argument(call, String.class)).id().toString());
             case "writeMessage" -> {
@@ -88,6 +94,13 @@ final class OwnerAccessRules {
             case "listPieces" -> listPieces(argument(call, Requests.PieceFilter.class));
             case "piece" -> piece(argument(call, UUID.class));
             case "ls" -> list(argument(call, Requests.Listing.class));
+            case "changes" -> {
+                var both = argument(call, BrowseApi.Comparison.class);
+                yield about(call, both.piece(), both.since());
+            }
+            case "downloadable" -> about(call, argument(call, UUID.class));
+            case "startDownload" ->
+                    about(call, argument(call, BrowseApi.DownloadRequest.class).piece());
             case "job" -> job(argument(call, UUID.class));
             case "jobCourse", "restoreTest" -> {
                 var _ = job(argument(call, UUID.class));
@@ -122,6 +135,14 @@ final class OwnerAccessRules {
                 .filter(client -> owns(client.id()))
                 .findFirst()
                 .orElseThrow(() -> none("system"));
+    }
+
+    /** Makes a call if these backups are the caller's. */
+    private Object about(Apis.Call call, UUID... backups) {
+        for (UUID id : backups) {
+            var _ = piece(id);
+        }
+        return call.on(node);
     }
 
     private PieceView piece(UUID id) {

@@ -1,5 +1,6 @@
 package io.holdfast.node.access;
 
+import io.holdfast.agent.orders.DownloadPermit;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
@@ -178,6 +179,9 @@ final class ResourceWriteRules {
             return;
         }
         requireNot(!keys(old.get()).equals(keys(next)), "change the keys of " + name);
+        requireNot(
+                !DownloadPermit.consentOf(old.get()).equals(DownloadPermit.consentOf(next)),
+                "turn downloads from " + name + " on or off");
         requireNot(
                 !was.orElseThrow().owner().equals(now.owner())
                         && (ClientOwnership.of(state, next).isPresent()

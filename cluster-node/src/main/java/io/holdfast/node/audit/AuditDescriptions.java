@@ -7,6 +7,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.HoldView;
+import io.holdfast.node.api.ImportApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.RehearsalView;
@@ -52,6 +53,8 @@ final class AuditDescriptions {
                     Map.entry("autoFailover", "set automatic failover"),
                     Map.entry("ackPolicy", "set ack policy"),
                     Map.entry("ls", "list files"),
+                    Map.entry("changes", "compare backups"),
+                    Map.entry("startDownload", "download"),
                     Map.entry("sealedPiece", "open piece"),
                     Map.entry("frames", "read frames"),
                     Map.entry("auditPart", "export audit log"),
@@ -91,6 +94,7 @@ final class AuditDescriptions {
             Set.of(
                     "reason",
                     "referenceGroup",
+                    "origin",
                     "source",
                     "level",
                     "targetPath",
@@ -155,6 +159,7 @@ final class AuditDescriptions {
                                     ? Deed.Result.FAILED
                                     : Deed.Result.DONE,
                             "job " + job.id());
+            case ImportApi.ImportJob begun -> asked.ended(Deed.Result.DONE, "job " + begun.job());
             case AccountView account ->
                     asked.ended(
                             Deed.Result.DONE,

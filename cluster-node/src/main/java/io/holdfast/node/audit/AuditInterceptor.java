@@ -19,11 +19,11 @@ import java.util.function.Supplier;
  * node does so only if it gets no response. So each call is logged once, and forwarding cannot hide it. Thread-safe.
  */
 public final class AuditInterceptor {
-    /** They have a body, and change nothing that counts: a package does only when a statement names it. */
-    private static final Set<String> READS = Set.of("forecast", "uploadPackage");
+    /** They have a body, and change nothing that counts: a package does only when a statement names it, and an import is noted when it starts. */
+    private static final Set<String> READS = Set.of("forecast", "uploadPackage", "reportImport");
 
     /** Reads of which a refusal for lack of rights is noted. */
-    private static final Set<String> GUARDED = Set.of("ls", "frames", "auditPart");
+    private static final Set<String> GUARDED = Set.of("ls", "changes", "frames", "auditPart");
 
     /** The read that gives a backup's key to whoever has the passphrase. It is audited like a restore. */
     private static final String OPENS = "sealedPiece";

@@ -573,6 +573,7 @@ final class NodeServer implements AutoCloseable {
         parts.add(new PieceListService(api.serving(), log, peers, marker, status));
         parts.add(new DrStatusService(log, watch, controller, mbrFile::current, clock));
         parts.add(finder);
+        parts.addAll(api.parts());
         parts.add(new GroupRestoreService(api.serving(), log, peers, clock));
         AccountService people =
                 new AccountService(api.serving(), log, tls, config.identity(), clock);

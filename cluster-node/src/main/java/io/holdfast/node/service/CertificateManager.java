@@ -42,6 +42,7 @@ import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationList;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -430,13 +431,7 @@ public final class CertificateManager implements AutoCloseable {
 
     /** Certifies an agent's recorded key. */
     String certify(CertificateApi.AgentToCertify agent) {
-        AgentCertIssuer own =
-                issuer.orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.REFUSED,
-                                "Node " + config.node() + " has no issuer of agents",
-                                "Ask a node of another site, or enrol this one again: holdfast node enrol "
-                                        + config.node()));
+        AgentCertIssuer own = issuer();
         Resource client =
                 record.get()
                         .resource(agent.client())
@@ -448,6 +443,19 @@ public final class CertificateManager implements AutoCloseable {
                                         "There is no client " + agent.client(),
                                         "See the clients with: holdfast client list"));
         return Pem.text(own.issue(client, Site.ofWord(agent.site()), revocations));
+    }
+
+    String certifyImport(UUID client, PublicKey key) {
+        return Pem.text(issuer().issueForImport(client, key, revocations));
+    }
+
+    private AgentCertIssuer issuer() {
+        return issuer.orElseThrow(() ->
+                new ApiException(
+                        ApiException.Kind.REFUSED,
+                        "Node " + config.node() + " has no issuer of agents",
+                        "Ask a node of another site, or enrol this one again: holdfast node enrol "
+                                + config.node()));
     }
 
     /** Takes those that are for this node. @return whose */

@@ -218,7 +218,7 @@ public final class FileSearchService implements FindApi {
                             + own
                             + " does not answer"
                             + other.map(standIn -> ", nor its stand-in at " + standIn).orElse("")
-                            + ". Start it, or list its backups through another client: holdfast ls --via (needs the passphrase)");
+                            + ". Start it, or search without it: holdfast find --no-agent (needs the passphrase)");
         }
     }
 

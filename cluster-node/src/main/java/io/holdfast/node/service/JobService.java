@@ -183,7 +183,7 @@ final class JobService {
                 Optional.empty());
     }
 
-    private static void requireNotSuspended(StateQueries lookup, Client client) {
+    static void requireNotSuspended(StateQueries lookup, Client client) {
         StateQueries.suspension(client.view(), lookup.state().epoch().site())
                 .ifPresent(why -> {
                     throw new ApiException(
@@ -198,7 +198,7 @@ final class JobService {
                 });
     }
 
-    private void open(StateCommand.JobOpened opened) {
+    void open(StateCommand.JobOpened opened) {
         log.submit(opened, opened.job().id());
         jobs.follow(opened.job().id());
     }

@@ -105,6 +105,7 @@ public final class NodeApiService implements CoreApi {
     private final JobService work;
     private final Function<Endpoint, NodeApi> nodes;
     private final LeaderRouter router;
+    private final List<Object> parts;
     private final ForwardedSwitchovers movesSentOn = new ForwardedSwitchovers();
 
     public NodeApiService(
@@ -146,6 +147,15 @@ public final class NodeApiService implements CoreApi {
                 new JobService(
                         this::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
         this.nodes = nodes;
+        this.parts =
+                List.of(
+                        new BrowseService(this::lookup, router, peers, pieces),
+                        new ImportService(this::lookup, router, work, jobs, certificates, clock));
+    }
+
+    /** Further parts of the API that build on this one's services. */
+    public List<Object> parts() {
+        return parts;
     }
 
     /** The request router, for the other parts of the API. */

@@ -12,6 +12,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.Invitation;
+import io.holdfast.node.init.ReadGrantInputs;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.state.StateQueries;
@@ -127,7 +128,7 @@ class AuthorizerTest {
                     .contains("domain-key")
                     .doesNotContain("slot.");
             fixture.assertForbidden(
-                    () -> as(rights).sealedPiece(FakeNodeApi.PIECE), "for another client");
+                    () -> ReadGrantInputs.domains(as(rights)), "for another client");
         }
     }
 

@@ -15,6 +15,8 @@ package io.holdfast.node.api;
  */
 public interface NodeApi
         extends CoreApi,
+                BrowseApi,
+                ImportApi,
                 CatalogApi,
                 DisasterApi,
                 FindApi,

@@ -12,20 +12,26 @@ import io.holdfast.transport.tls.RevocationLookup;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.UUID;
 
 /**
- * A node's CA for agents, which certifies only the client keys in the cluster state. If stolen, it can certify only agents, and
+ * A node's CA for agents, which certifies only the client keys in the cluster state, and those of imports. If stolen, it can certify only agents, and
  * only until {@code node revoke}. Thread-safe.
  */
 public final class AgentCertIssuer {
     /** The id of the agent with which a renewed issuer is tried. Its key never leaves the process. */
     public static final String PROBE = "probe";
+
+    /** The longest that the import of one backup may take. */
+    private static final Duration IMPORT_LIFE = Duration.ofDays(7);
 
     private final Path folder;
     private final Duration life;
@@ -88,6 +94,20 @@ public final class AgentCertIssuer {
                 revocations.begin(subject, recorded.since().minus(CertificateAuthority.EARLY)),
                 clock.instant().plus(life),
                 List.of(address.host()));
+    }
+
+    /** Certifies the key with which an administrator's command uploads one import. Revoking the client revokes it too. */
+    public List<X509Certificate> issueForImport(
+            UUID client, PublicKey key, RevocationLookup revocations) {
+        Instant now = clock.instant();
+        return authority.issue(
+                PeerIdentity.AGENT,
+                client.toString(),
+                key,
+                revocations.begin(
+                        PeerIdentity.AGENT + "/" + client, now.minus(CertificateAuthority.EARLY)),
+                now.plus(IMPORT_LIFE),
+                List.of());
     }
 
     private static ApiException refused(Resource client, String why) {

@@ -1,0 +1,161 @@
+package io.holdfast.node.service;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.JobEvent;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.common.ErrorText;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ImportApi;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.jobs.ImportPlanner;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Job;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/** Opens imports as backup jobs whose order goes to the caller instead of an agent. Thread-safe. */
+final class ImportService implements ImportApi {
+    private static final Duration REPLACEMENT = Duration.ofSeconds(15);
+
+    private final Supplier<StateQueries> state;
+    private final LeaderRouter router;
+    private final JobService work;
+    private final JobRunner jobs;
+    private final CertificateManager certificates;
+    private final InstantSource clock;
+
+    ImportService(
+            Supplier<StateQueries> state,
+            LeaderRouter router,
+            JobService work,
+            JobRunner jobs,
+            CertificateManager certificates,
+            InstantSource clock) {
+        this.state = state;
+        this.router = router;
+        this.work = work;
+        this.jobs = jobs;
+        this.certificates = certificates;
+        this.clock = clock;
+    }
+
+    @Override
+    public ImportJob startImport(ImportRequest request) {
+        return router.write(leader -> leader.startImport(request), () -> start(request));
+    }
+
+    /** One at a time, so that two commands cannot import the same backup. */
+    private synchronized ImportJob start(ImportRequest request) {
+        StateQueries lookup = state.get();
+        StateQueries.Client client = lookup.client(request.client());
+        JobService.requireNotSuspended(lookup, client);
+        UUID id = work.newId();
+        Job job = ImportPlanner.job(lookup, client, request, id, clock.millis() * 1000);
+        JobPlanner.requirePossible(lookup, client, job);
+        work.requireGreenIsPossible(lookup, client);
+        String chain =
+                certificates.certifyImport(client.id(), EcKeys.publicKey(request.publicKey()));
+        replaceEarlier(client.id(), request.origin());
+        work.open(new StateCommand.JobOpened(job, "backup", client.id(), JobRecord.IMPORT));
+        try {
+            StateQueries now = state.get();
+            return new ImportJob(
+                    id,
+                    Base64.getEncoder()
+                            .encodeToString(
+                                    jobs.orderOf(now, JobService.record(now, id)).toByteArray()),
+                    chain);
+        } catch (RemoteException | ApiException e) {
+            jobs.imports().cancel(id, ErrorText.of(e));
+            throw e instanceof ApiException refusal
+                    ? refusal
+                    : PieceService.unavailable("The import did not begin", (RemoteException) e);
+        }
+    }
+
+    /** Ends the job that an interrupted command has left open. It may turn out to be complete. */
+    private void replaceEarlier(UUID client, String origin) {
+        long end = System.nanoTime() + REPLACEMENT.toNanos();
+        while (true) {
+            JobRecord earlier =
+                    state.get().state().jobsOf(client).stream()
+                            .filter(job -> ImportPlanner.origin(job).equals(Optional.of(origin)))
+                            .filter(job ->
+                                    job.state() == JobState.OPEN
+                                            || (job.state().isComplete()
+                                                    && !job.isExpired()
+                                                    && !state.get()
+                                                            .state()
+                                                            .lostPieces()
+                                                            .contains(job.id())))
+                            .findFirst()
+                            .orElse(null);
+            if (earlier == null) {
+                return;
+            }
+            if (earlier.state().isComplete() || System.nanoTime() > end) {
+                throw new ApiException(
+                        ApiException.Kind.REFUSED,
+                        "Job " + earlier.id() + " has just imported this backup, or is about to",
+                        "Run the import again for the rest");
+            }
+            jobs.imports().cancel(earlier.id(), "Replaced by a later import of the same backup");
+            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(100));
+        }
+    }
+
+    @Override
+    public JobView reportImport(ImportReport report) {
+        return router.write(leader -> leader.reportImport(report), () -> take(report));
+    }
+
+    private JobView take(ImportReport report) {
+        StateQueries lookup = state.get();
+        JobRecord job = JobService.record(lookup, report.job());
+        if (!job.isImport()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Job " + job.id() + " is no import",
+                    "Name the job that the import opened");
+        }
+        for (String text : job.state() == JobState.OPEN ? report.events() : List.<String>of()) {
+            JobEvent event = event(text);
+            if (event.getOutcome().getImportedCount() > 0) {
+                var _ =
+                        ImportPlanner.withSources(
+                                lookup.client(job.client().toString()).view(),
+                                event.getOutcome().getImportedList());
+            }
+            jobs.imports().report(job.id(), event);
+        }
+        return work.job(job.id());
+    }
+
+    private static JobEvent event(String base64) {
+        try {
+            JobEvent event = JobEvent.parseFrom(Base64.getDecoder().decode(base64));
+            if (event.getOutcome().getState() == Outcome.State.CHECKPOINTED) {
+                throw new IllegalArgumentException("an import has no checkpoints");
+            }
+            return event;
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "An event is malformed: " + e.getMessage(),
+                    "Let the command report: holdfast import --help");
+        }
+    }
+}
