@@ -1,6 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
 @import io.holdfast.web.model.RestoreSelection
+@import io.holdfast.web.page.PageLinks
 @param PortalRequest stay
 @param OwnerRestoreController.Choice model
 !{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().root();}
@@ -12,6 +13,7 @@
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
       <input type="hidden" name="point" value="${model.point().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">
       <p><b class="path">${model.path().isEmpty() ? root : RestoreSelection.join(root, model.path())}</b>, on ${stay.date(model.point().backupTime())}. @if(!model.path().isEmpty())<a href="${model.link(model.above())}">One folder up</a>@endif</p>
+      @if(model.unlisted().isEmpty() && model.points().size() > 1)<p><a href="${PageLinks.to("/systems/" + system.id() + "/changes", "point", model.point().piece(), "folder", model.path().isEmpty() ? root : RestoreSelection.join(root, model.path()))}">What changed since an earlier backup</a></p>@endif
       @if(!model.unlisted().isEmpty())
         <p class="notice warn">@template.kit.i("warn")<span>${model.unlisted()}</span></p>
       @elseif(model.entries().isEmpty())
@@ -31,7 +33,8 @@
       @endif
       @if(!model.point().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.point().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database itself.</p>@endif
       @template.where(stay, system, model.others())
-      <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="/">Not now</a></div>
+      <div class="row"><button class="btn primary">Continue</button>@if(model.downloadable())<button class="btn" formaction="/systems/${system.id().toString()}/download">Download</button>@endif<a class="btn quiet" href="/">Not now</a></div>
+      @if(model.downloadable())<p class="note">Download gives you one ticked file, or a folder as zip. It passes through the backup server and this portal, which could read it.</p>@endif
     </form>
   </div>
 `)

@@ -33,6 +33,13 @@
           @if(model.isFile())@template.restore.file(visit, model)@else@template.restore.folder(visit, model)@endif
           <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="/restore">Back</a></div>
         </form>
+        @if(model.via().isEmpty() && model.downloadable())
+          <form method="post" action="/restore/download" class="stack">@template.kit.csrf(visit)@template.restore.carried(piece.piece(), "path", RestoreSelection.below(piece.root(), model.path()), "")
+            <div class="row"><button class="btn">${model.isFile() ? "Download" : "Download this folder as zip"}</button></div>
+            <p class="note">From the backup of ${PageFormat.exact(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p></form>
+        @elseif(model.via().isEmpty())
+          <p class="note">Downloads are off for ${piece.clientName()}. An administrator can <a href="${PageLinks.to("/do/downloads", "0", "on", "1", piece.clientName())}">turn them on</a>.</p>
+        @endif
       @endif
     </section>
     <section class="stack" aria-labelledby="when"><h2 id="when">Another time</h2>
@@ -42,6 +49,9 @@
         </select></div><button class="btn">Show</button></form>
       <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())<input type="hidden" name="client" value="${piece.clientName()}">
         <div class="field"><label for="day">Or the end of a day</label><input id="day" name="day" type="date" required></div><button class="btn">Show that day</button></form>
+      @if(model.via().isEmpty() && model.error() == null && model.backups().size() > 1)
+        <p><a href="${PageLinks.to("/restore/changes", "point", piece.piece(), "folder", model.path())}">What changed since an earlier backup</a></p>
+      @endif
       @if(!model.isFile() && !model.versions().isEmpty())
         <div><h3 class="label">Versions of ${RestoreSelection.name(model.path())}</h3><ul class="steps">
           @for(var version : model.versions())

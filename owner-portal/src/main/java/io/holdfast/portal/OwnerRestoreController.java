@@ -13,10 +13,12 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
+import io.holdfast.web.model.ChangesPageModel;
 import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePlan;
 import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.model.RestoreSelection;
+import io.holdfast.web.page.DownloadResponse;
 import io.holdfast.web.page.PageController;
 import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
@@ -59,7 +61,8 @@ public class OwnerRestoreController {
             String path,
             List<EntryView> entries,
             String unlisted,
-            int skip) {
+            int skip,
+            boolean downloadable) {
         /** The page of the versions of a file in it. */
         public String versions(EntryView file) {
             return PageLinks.to(
@@ -221,7 +224,8 @@ public class OwnerRestoreController {
                 stay.field("path"),
                 List.of(),
                 "",
-                stay.number("skip", 0));
+                stay.number("skip", 0),
+                false);
     }
 
     /** The system that the field {@code to} names; else the one whose backup it is. */
@@ -278,7 +282,36 @@ public class OwnerRestoreController {
                         c.path(),
                         entries,
                         unlisted,
-                        c.skip()));
+                        c.skip(),
+                        unlisted.isEmpty()
+                                && DownloadResponse.isOffered(stay.api(), c.point().piece())));
+    }
+
+    @Get("/systems/{id}/changes")
+    HttpResponse<?> changes(PortalRequest stay, UUID id) {
+        Choice choice = choice(stay, id);
+        return stay.page(
+                "changes",
+                ChangesPageModel.ask(
+                        stay.api(),
+                        choice.point(),
+                        stay.field("since"),
+                        stay.field("folder"),
+                        choice.skip()));
+    }
+
+    @Post("/systems/{id}/download")
+    HttpResponse<?> download(PortalRequest stay, UUID id) {
+        Choice choice = choice(stay, id);
+        List<String> names = names(stay, choice);
+        if (names.size() > 1) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "A download is of one file or one folder.",
+                    "Go back, and tick one, or none for the whole folder.");
+        }
+        return DownloadResponse.of(
+                stay.api(), choice.point().piece(), names.isEmpty() ? "" : names.getFirst());
     }
 
     @Get("/systems/{id}/versions")

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ class ConsoleIT extends ConsoleFixture {
             begin();
             addClient();
             restore("restore");
+            compareAndDownload();
             lookAround();
             loseLocal();
             restore("restore-at-dr");
@@ -93,6 +95,29 @@ class ConsoleIT extends ConsoleFixture {
         browser.look("job");
         browser.open("/");
         browser.await("Your client can be restored at both sites");
+    }
+
+    private void compareAndDownload() throws Exception {
+        Files.writeString(temp.resolve("srv/new " + MARKUP), "added");
+        browser.open("/clients/db1");
+        browser.press("Back up now");
+        browser.await("was copied to both sites");
+        browser.open("/restore?client=db1");
+        browser.press("turn them on");
+        browser.press("Switch downloads");
+        browser.await("Switch downloads: done");
+        browser.open("/restore?client=db1");
+        browser.await(browser.page.getByText("passes through the backup server"));
+        browser.look("download");
+        try (ZipFile zip = new ZipFile(browser.download("Download this folder").path().toFile())) {
+            assertThat(zip.getInputStream(zip.getEntry("backup/orders.db")))
+                    .hasBinaryContent(Files.readAllBytes(temp.resolve("srv/orders.db")));
+        }
+        browser.press("What changed");
+        browser.await(browser.page.getByText("1 added (5 B)"));
+        browser.look("changes");
+        browser.press("new");
+        assertThat(browser.download("Download").path()).hasContent("added");
     }
 
     private void restore(String name) throws IOException {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.io.BaseEncoding;
 import com.microsoft.playwright.APIResponse;
+import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
@@ -57,6 +58,7 @@ class PortalIT extends PortalFixture {
                     restore();
                     certify();
                     steal();
+                    compareAndDownload();
                     secondFactor();
                     loseLocal();
                 });
@@ -122,6 +124,27 @@ class PortalIT extends PortalFixture {
         browser.press("To my data");
         browser.await("Your data is protected");
         browser.look("portal-data");
+    }
+
+    private void compareAndDownload() throws Exception {
+        cluster.backup();
+        String browse = "/systems/" + system + "/restore";
+        browser.open(browse);
+        assertThat(main()).doesNotContain("Download");
+        holdfast(0, "downloads on crit");
+        browser.open(browse);
+        browser.field("payroll").check();
+        browser.look("portal-download");
+        assertThat(browser.download("Download").path()).hasContent("of November");
+        cluster.await(
+                () -> holdfast(0, "audit list"), log -> log.matches("(?s).*ada[^\n]*download.*"));
+        browser.press("What changed");
+        assertThat(main()).contains("1 changed");
+        browser.look("portal-changes");
+        browser.press("d1.file 1");
+        browser.field("file 1").check();
+        assertThat(browser.download("Download").path()).hasSize(1317);
+        browser.open("/");
     }
 
     private void restore() throws IOException {
@@ -276,6 +299,13 @@ class PortalIT extends PortalFixture {
                             () -> eve.job(test.job()),
                             () -> eve.piece(test.piece()),
                             () -> eve.verdicts("crit"),
+                            () ->
+                                    eve.startDownload(
+                                            new BrowseApi.DownloadRequest(test.piece(), "")),
+                            () ->
+                                    eve.changes(
+                                            new BrowseApi.Comparison(
+                                                    test.piece(), test.piece(), "", 0)),
                             () -> eve.judge(said))) {
                 assertThatThrownBy(call).hasMessageStartingWith("You have no such");
             }

@@ -13,6 +13,7 @@ import io.holdfast.standard.TimeParser;
 import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.model.RestoreSelection;
+import io.holdfast.web.page.DownloadResponse;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -107,7 +108,8 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                 backups,
                 listed.silent(),
                 answers ? history(piece, path) : null,
-                error);
+                error,
+                error == null && DownloadResponse.isOffered(visit.api(), piece.piece()));
     }
 
     private List<EntryView> list(PieceView piece, String path, String via) throws IOException {

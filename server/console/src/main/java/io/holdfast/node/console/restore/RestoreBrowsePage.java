@@ -36,7 +36,8 @@ public record RestoreBrowsePage(
         List<PieceView> backups,
         List<CatalogApi.Silent> silent,
         @Nullable FoundView history,
-        @Nullable ApiException error) {
+        @Nullable ApiException error,
+        boolean downloadable) {
 
     /** Those of the path, newest first; none when they are unknown. */
     public List<FoundView.Version> versions() {

@@ -7,9 +7,11 @@ import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.web.http.LargeResponseLimiter;
+import io.holdfast.web.model.ChangesPageModel;
 import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePlan;
 import io.holdfast.web.model.RestoreSelection;
+import io.holdfast.web.page.DownloadResponse;
 import io.holdfast.web.page.PageController;
 import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
@@ -68,6 +70,27 @@ class RestorePageController {
                     ? visit.page("restore/browse", step)
                     : visit.go(step.link(step.path()));
         }
+    }
+
+    @Get("/restore/changes")
+    HttpResponse<?> changes(ConsoleRequest visit) {
+        var _ = RestorableClients.of(visit);
+        try (var _ = turns.take(visit.name())) {
+            return visit.page(
+                    "restore/changes",
+                    ChangesPageModel.ask(
+                            visit.api(),
+                            visit.api().piece(id(visit, "point")),
+                            visit.field("since"),
+                            visit.field("folder"),
+                            Math.clamp(number(visit, "skip"), 0, 1 << 30)));
+        }
+    }
+
+    @Post("/restore/download")
+    HttpResponse<?> download(ConsoleRequest visit) {
+        var _ = RestorableClients.of(visit);
+        return DownloadResponse.of(visit.api(), id(visit, "piece"), visit.field("path"));
     }
 
     @Get("/restore/where")

@@ -170,6 +170,7 @@ class RestoreStepsTest {
                 List.of(),
                 List.of(),
                 null,
-                null);
+                null,
+                false);
     }
 }

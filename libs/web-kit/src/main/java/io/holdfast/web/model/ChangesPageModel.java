@@ -1,0 +1,108 @@
+package io.holdfast.web.model;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BrowseApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.web.page.PageLinks;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/**
+ * What has changed in one folder between two backups.
+ *
+ * @param earlier the client's backups before the newer one that may have the folder, newest first
+ * @param path absolute
+ */
+public record ChangesPageModel(
+        PieceView newer,
+        PieceView older,
+        List<PieceView> earlier,
+        String path,
+        int skip,
+        BrowseApi.ChangeList list) {
+    private static final int MOST_OFFERED = 200;
+
+    /** @param since the older backup's id; empty for the one before the newer */
+    public static ChangesPageModel ask(
+            NodeApi api, PieceView newer, String since, String folder, int skip) {
+        String path = folder.isEmpty() ? newer.root() : folder;
+        List<PieceView> earlier =
+                api
+                        .listPieces(
+                                new Requests.PieceFilter(
+                                        newer.client().toString(),
+                                        MOST_OFFERED,
+                                        true,
+                                        newer.backupTime().micros() - 1))
+                        .pieces()
+                        .stream()
+                        .filter(backup ->
+                                !RestorePointChoices.isGone(backup)
+                                        && ClientResource.isIn(path, backup.root()))
+                        .toList();
+        PieceView older =
+                (since.isEmpty()
+                                ? RestorePointChoices.best(earlier)
+                                : earlier.stream()
+                                        .filter(backup -> backup.piece().toString().equals(since))
+                                        .findFirst())
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        "There is no "
+                                                + (since.isEmpty() ? "" : "such ")
+                                                + "earlier backup of "
+                                                + path
+                                                + " to compare with.",
+                                        "Go back, and choose a later backup."));
+        return new ChangesPageModel(
+                newer,
+                older,
+                earlier,
+                path,
+                skip,
+                api.changes(new BrowseApi.Comparison(newer.piece(), older.piece(), path, skip)));
+    }
+
+    /** The totals, as a sentence. */
+    public String summary() {
+        return list.totals().isEmpty()
+                ? "Nothing has changed."
+                : list.totals().stream()
+                        .map(ChangesPageModel::words)
+                        .collect(Collectors.joining(", ", "", "."));
+    }
+
+    private static String words(BrowseApi.ChangeTotal total) {
+        return String.format(Locale.ROOT, "%,d ", total.count())
+                + switch (total.kind()) {
+                    case "metadata" -> "with only another time, owner or mode";
+                    case "damaged" -> "not compared because of damage";
+                    default -> total.kind() + " (" + Sizes.of(total.bytes()) + ")";
+                };
+    }
+
+    /** The backup from which a changed entry can be restored: as it was before, unless it is new. */
+    public PieceView having(BrowseApi.PathChange change) {
+        return change.kind().equals("added") ? newer : older;
+    }
+
+    /** The next page, at the address of this one. */
+    public String next(String address) {
+        return PageLinks.to(
+                address,
+                "point",
+                newer.piece(),
+                "since",
+                older.piece(),
+                "folder",
+                path,
+                "skip",
+                skip + BrowseApi.ChangeList.MOST);
+    }
+}
