@@ -90,11 +90,30 @@ final class AgentEnroller {
     static ClientKeys byPassphrase(
             ClusterClient cluster, Resource client, @Nullable Path passphraseFile, boolean rotate)
             throws IOException {
-        Resource domainKey =
-                new DedupDomainAssigner(cluster, passphraseFile)
-                        .key(ClientResource.of(client).domainKey());
-        DomainKeyResource key = DomainKeyResource.of(domainKey);
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        try {
+            return unlock(
+                    cluster,
+                    client,
+                    passphrase,
+                    rotate,
+                    "client " + client.name() + " was not enrolled");
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    /** @param otherwise what a wrong passphrase means for the command */
+    static ClientKeys unlock(
+            ClusterClient cluster,
+            Resource client,
+            char[] passphrase,
+            boolean rotate,
+            String otherwise)
+            throws IOException {
+        Resource domainKey =
+                new DedupDomainAssigner(cluster, null).key(ClientResource.of(client).domainKey());
+        DomainKeyResource key = DomainKeyResource.of(domainKey);
         try {
             List<RecoveryKey> former = new ArrayList<>();
             for (ResourceView view :
@@ -116,12 +135,10 @@ final class AgentEnroller {
                     ExitCode.FAILED,
                     "The passphrase does not open domain key "
                             + domainKey.name()
-                            + "; client "
-                            + client.name()
-                            + " was not enrolled.",
+                            + "; "
+                            + otherwise
+                            + ".",
                     "Use the passphrase that init was given.");
-        } finally {
-            Arrays.fill(passphrase, '\0');
         }
     }
 

@@ -11,7 +11,8 @@ final class HelpCommandListRenderer {
     private static final String GROUPS =
             """
             Common commands: init status client backup backups jobs find ls restore failover
-            Backups: versions diff cat extract mount history verify job group schedule method
+            Backups: versions diff cat extract mount downloads import history verify \
+            job group schedule method
             Retention: policy retention expire hold undelete gc
             Disaster recovery: drill rehearse switchover auto-failover ack-policy replication \
             loss-ledger reconcile recover verify-mbr readmit contact

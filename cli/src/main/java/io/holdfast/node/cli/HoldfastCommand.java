@@ -94,6 +94,7 @@ public final class HoldfastCommand implements Runnable {
                     VersionsCommand.class,
                     RestoreCommand.class,
                     ExtractCommand.class,
+                    ImportCommand.class,
                     DownloadsCommand.class,
                     CatCommand.class,
                     DiffCommand.class,

@@ -127,7 +127,7 @@ class LegacyFormatTest {
         assertThat(holdfast(command, said)).as("%s", said).isEqualTo(ExitCode.FAILED);
 
         assertThat(said.toString())
-                .contains("Nothing was changed", "with the program that wrote them")
+                .contains("Nothing was changed", "holdfast import holdfast-1")
                 .doesNotContain("This is a bug", "newer version");
         assertThat(tree()).containsExactlyInAnyOrderEntriesOf(before);
         return said.toString();

@@ -4,15 +4,15 @@ package io.holdfast.chunk;
 public final class LegacyFormatMessage {
     /** What to do with a cluster of format 1. */
     public static final String ADVICE =
-            "Keep that cluster's files, and restore its backups with the program that wrote them."
-                    + " For new backups, make a cluster in another folder: holdfast init --help";
+            "Keep that cluster's files, make a new cluster in another folder, and bring them over:"
+                    + " holdfast import holdfast-1 --help";
 
     private LegacyFormatMessage() {}
 
     /** The refusal of a file or folder, named by {@code subject} at the start of a sentence. */
     public static String refusal(String subject) {
         return subject
-                + " is of format 1, which this version of Holdfast cannot read. Nothing was changed. "
+                + " is of format 1, which this version of Holdfast can only import. Nothing was changed. "
                 + ADVICE;
     }
 }

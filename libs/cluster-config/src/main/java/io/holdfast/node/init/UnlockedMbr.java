@@ -81,7 +81,7 @@ public final class UnlockedMbr implements AutoCloseable {
                         + " Nothing was changed. "
                         + MbrRecoveryKeys.HOW_TO_GET
                         + " A cluster of format 1 has no such keys, and this version of Holdfast"
-                        + " cannot read it. "
+                        + " can only import it. "
                         + LegacyFormatMessage.ADVICE);
     }
 

@@ -1,0 +1,209 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.ErrorText;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.imports.ForeignBackup;
+import io.holdfast.node.init.EscrowedClientSecrets;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Imports those foreign backups that the cluster lacks, and sums them up. One that fails does not stop the others. Not thread-safe. */
+final class BackupImporter {
+    /** What became of a backup. */
+    enum State {
+        IMPORTED,
+        IMPORTED_IN_PART,
+        ALREADY_THERE,
+        FAILED
+    }
+
+    /** @param backup its id here; absent when it failed */
+    record Imported(
+            String origin,
+            String name,
+            String client,
+            Moment time,
+            State state,
+            @Nullable UUID backup,
+            @Nullable String problem) {}
+
+    record Summary(List<Imported> backups, List<String> warnings) {}
+
+    private final ClusterClient cluster;
+    private final CommandOutput output;
+    private final char[] passphrase;
+    private final Map<UUID, ClientKeys> keys = new HashMap<>();
+    private final Map<UUID, Map<String, UUID>> present = new HashMap<>();
+    private final List<Imported> results = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+
+    /** @param passphrase the caller wipes it */
+    BackupImporter(ClusterClient cluster, CommandOutput output, char[] passphrase) {
+        this.cluster = cluster;
+        this.output = output;
+        this.passphrase = passphrase;
+    }
+
+    /**
+     * Imports one backup, unless it is there.
+     *
+     * @param keep how long from now retention leaves it alone
+     * @return its id here; empty when it failed
+     */
+    Optional<UUID> add(
+            Resource client, ForeignBackup backup, Duration keep, @Nullable Long expiryMicros)
+            throws IOException, InterruptedException {
+        UUID known =
+                present.computeIfAbsent(client.id(), this::importedBefore).get(backup.origin());
+        if (known != null) {
+            return record(client, backup, State.ALREADY_THERE, known, "already there as " + known);
+        }
+        JobView job;
+        try {
+            job =
+                    new ImportJobDriver(cluster, output, backup)
+                            .run(
+                                    keysOf(client),
+                                    ChronoUnit.MICROS.between(
+                                            Instant.EPOCH, Instant.now().plus(keep)),
+                                    expiryMicros);
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.USAGE) {
+                throw e;
+            }
+            return record(client, backup, State.FAILED, null, ErrorText.of(e));
+        }
+        if (job.state() == JobView.State.CANCELLED) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The import of " + backup.name() + " has ended early: " + job.message() + ".",
+                    "Run this command again; it skips what is imported.");
+        }
+        if (!job.state().succeeded()) {
+            return record(client, backup, State.FAILED, null, String.valueOf(job.message()));
+        }
+        boolean whole = job.state() == JobView.State.COMPLETE;
+        // Relative paths count from the root, which its program's own listing may not show.
+        UUID id = Objects.requireNonNull(job.piece());
+        String sources = String.join(", ", cluster.read(api -> api.piece(id)).sources());
+        return record(
+                client,
+                backup,
+                whole ? State.IMPORTED : State.IMPORTED_IN_PART,
+                id,
+                sources + " imported " + (whole ? "" : "in part ") + "as " + id);
+    }
+
+    /** Every catalog must answer, or a backup could be imported twice. */
+    private Map<String, UUID> importedBefore(UUID client) {
+        return PagedPieceFetcher.of(
+                        client.toString(),
+                        filter ->
+                                cluster.read(api ->
+                                        api.pieces(
+                                                new Requests.PieceFilter(
+                                                        filter.client(),
+                                                        filter.limit(),
+                                                        false,
+                                                        filter.until()))))
+                .filter(BackupSelection::exists)
+                .collect(
+                        Collectors.toMap(
+                                backup ->
+                                        backup.optional().getOrDefault(CatalogRecord.IMPORTED, ""),
+                                PieceView::piece,
+                                (newer, _) -> newer));
+    }
+
+    private ClientKeys keysOf(Resource client) throws IOException {
+        ClientKeys own = keys.get(client.id());
+        if (own == null) {
+            if (EscrowedClientSecrets.fields(client).isEmpty()) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "Client " + client.name() + " has no keys yet.",
+                        "Enrol it first: holdfast client enrol " + client.name());
+            }
+            own = AgentEnroller.unlock(cluster, client, passphrase, false, "nothing was imported");
+            keys.put(client.id(), own);
+        }
+        return own;
+    }
+
+    private Optional<UUID> record(
+            Resource client, ForeignBackup backup, State state, @Nullable UUID id, String words) {
+        Moment time = Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, backup.time()));
+        results.add(
+                new Imported(
+                        backup.origin(),
+                        backup.name(),
+                        client.name(),
+                        time,
+                        state,
+                        id,
+                        id == null ? words : null));
+        output.note(
+                CliFormat.time(time)
+                        + "  "
+                        + client.name()
+                        + "  "
+                        + backup.name()
+                        + ": "
+                        + (id == null ? "FAILED. " : "")
+                        + words);
+        return Optional.ofNullable(id);
+    }
+
+    /** Notes something that was not brought over. */
+    void warn(String sentence) {
+        warnings.add(sentence);
+        output.note(sentence);
+    }
+
+    /** Prints the result, with the advice if anything was imported. @return the exit code */
+    int finish(String advice) {
+        long imported = count(State.IMPORTED) + count(State.IMPORTED_IN_PART);
+        output.result(
+                new Summary(results, warnings),
+                Counts.of(imported, "backup")
+                        + " imported"
+                        + (count(State.IMPORTED_IN_PART) == 0
+                                ? ""
+                                : " (" + count(State.IMPORTED_IN_PART) + " in part)")
+                        + ", "
+                        + count(State.ALREADY_THERE)
+                        + " already there, "
+                        + count(State.FAILED)
+                        + " failed."
+                        + (imported == 0 ? "" : "\n" + advice));
+        if (count(State.FAILED) > 0) {
+            return ExitCode.FAILED;
+        }
+        return count(State.IMPORTED_IN_PART) > 0 || !warnings.isEmpty()
+                ? ExitCode.INCOMPLETE
+                : ExitCode.DONE;
+    }
+
+    private long count(State state) {
+        return results.stream().filter(one -> one.state() == state).count();
+    }
+}

@@ -1,0 +1,158 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.proto.v1.JobEvent;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.ErrorText;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.ImportApi;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.imports.ForeignBackup;
+import io.holdfast.node.imports.ImportUpload;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RemoteException;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one import job: uploads in a thread of its own, and reports to the leader until the job has ended. Used once. */
+final class ImportJobDriver {
+    private static final int REPORT_SECONDS = 2;
+    private static final int MOST_LINES_A_REPORT = 50;
+    private static final int MOST_LINE_CHARS = 300;
+
+    private final ClusterClient cluster;
+    private final CommandOutput output;
+    private final ForeignBackup backup;
+    private final BlockingQueue<JobEvent> lines = new ArrayBlockingQueue<>(MOST_LINES_A_REPORT);
+    private final JobMonitor monitor = new JobMonitor(this::log);
+
+    ImportJobDriver(ClusterClient cluster, CommandOutput output, ForeignBackup backup) {
+        this.cluster = cluster;
+        this.output = output;
+        this.backup = backup;
+    }
+
+    /** @return the job, ended */
+    JobView run(ClientKeys keys, long keepUntilMicros, @Nullable Long expiryMicros)
+            throws InterruptedException {
+        KeyPair key = EcKeys.generate(new SecureRandom());
+        var request =
+                new ImportApi.ImportRequest(
+                        keys.client().toString(),
+                        backup.origin(),
+                        ChronoUnit.MICROS.between(Instant.EPOCH, backup.time()),
+                        backup.sources(),
+                        keepUntilMicros,
+                        expiryMicros,
+                        EcKeys.print(key.getPublic()));
+        ImportApi.ImportJob begun = cluster.write(api -> api.startImport(request));
+        FutureTask<Outcome> upload =
+                new FutureTask<>(() ->
+                        ImportUpload.run(
+                                backup,
+                                JobOrder.parseFrom(Base64.getDecoder().decode(begun.order())),
+                                TlsMaterial.of(
+                                        new MemberCredentials(
+                                                cluster.identity().root(),
+                                                Pem.certificates(begun.certificates()),
+                                                key.getPrivate()),
+                                        InstantSource.system()),
+                                keys,
+                                monitor));
+        Thread.ofPlatform().name("import").daemon().start(upload);
+        try (CommandOutput.Progress progress = output.progress()) {
+            while (true) {
+                // The outcome is repeated until the job ends, because a new leader has not heard
+                // it.
+                Optional<Outcome> outcome = await(upload);
+                JobView job = report(begun.job(), outcome);
+                if (job.state() != JobView.State.OPEN) {
+                    return job;
+                }
+                progress.show(
+                        backup.name()
+                                + ": "
+                                + Counts.of(monitor.files(), "file")
+                                + ", "
+                                + CliFormat.bytes(monitor.bytesRead())
+                                + " read");
+                Thread.sleep(100);
+            }
+        } finally {
+            monitor.cancel();
+        }
+    }
+
+    private static Optional<Outcome> await(Future<Outcome> upload) throws InterruptedException {
+        try {
+            return Optional.of(upload.get(REPORT_SECONDS, TimeUnit.SECONDS));
+        } catch (TimeoutException e) {
+            return Optional.empty();
+        } catch (ExecutionException e) {
+            Throwable why = Objects.requireNonNull(e.getCause());
+            return Optional.of(
+                    Outcome.newBuilder()
+                            .setState(Outcome.State.FAILED)
+                            .setMessage(
+                                    (why instanceof RemoteException
+                                                    ? "The storage did not take it from this machine: "
+                                                    : "")
+                                            + ErrorText.of(why))
+                            .build());
+        }
+    }
+
+    private JobView report(UUID job, Optional<Outcome> outcome) {
+        List<JobEvent> events = new ArrayList<>();
+        lines.drainTo(events);
+        events.add(JobEvent.newBuilder().setProgress(monitor.progress()).build());
+        outcome.ifPresent(ended -> events.add(JobEvent.newBuilder().setOutcome(ended).build()));
+        var report =
+                new ImportApi.ImportReport(
+                        job,
+                        events.stream()
+                                .map(event ->
+                                        Base64.getEncoder().encodeToString(event.toByteArray()))
+                                .toList());
+        return cluster.write(api -> api.reportImport(report));
+    }
+
+    /** The terminal gets every line, and the job's log as many as fit. */
+    private void log(LogLine.Level level, String path, String message) {
+        output.note(backup.name() + ": " + path + ": " + message);
+        var _ =
+                lines.offer(
+                        JobEvent.newBuilder()
+                                .setLog(
+                                        LogLine.newBuilder()
+                                                .setLevel(level)
+                                                .setPath(LogSanitizer.of(path, MOST_LINE_CHARS))
+                                                .setMessage(
+                                                        LogSanitizer.of(message, MOST_LINE_CHARS)))
+                                .build());
+    }
+}
