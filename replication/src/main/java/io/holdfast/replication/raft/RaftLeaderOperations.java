@@ -8,7 +8,6 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.exceptions.AlreadyClosedException;
-import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +37,7 @@ final class RaftLeaderOperations {
             reply =
                     ratis.isLeader(lineage)
                             ? writeHere(lineage, message)
-                            : writeThere(lineage, message);
+                            : writeThere(lineage, message, false);
         } catch (StateMachineException e) {
             throw new IllegalArgumentException(
                     e.getCause() == null ? e.getMessage() : e.getCause().getMessage(), e);
@@ -66,23 +65,24 @@ final class RaftLeaderOperations {
         }
         // "Not leader" may be said of an entry that is in the log already: the operation id makes
         // asking again safe.
-        return writeThere(lineage, message);
+        return writeThere(lineage, message, true);
     }
 
-    private RaftClientReply writeThere(UUID lineage, Message message) throws IOException {
+    /** Once any attempt may have reached a log, a failure is unknown, and never "not written". */
+    private RaftClientReply writeThere(UUID lineage, Message message, boolean triedHere)
+            throws IOException {
+        boolean mayBeLogged = triedHere;
         for (int attempt = 1; ; attempt++) {
             RaftClient client = null;
             try {
                 client = ratis.client(lineage);
+                mayBeLogged = true;
                 return RatisNode.requireSuccess(client.io().send(message));
             } catch (StateMachineException e) {
                 throw e;
-            } catch (GroupMismatchException e) {
-                throw new SubmitException.Unavailable(
-                        "Lineage " + lineage + " is closed at the node that leads it.", e);
             } catch (SubmitException.Unavailable e) {
                 if (!ratis.isOpen(lineage) || attempt >= ratis.attempts()) {
-                    throw e;
+                    throw mayBeLogged ? unknown(lineage, e) : e;
                 }
             } catch (AlreadyClosedException e) {
                 // The members changed, and the client that knew the old ones was closed under us.

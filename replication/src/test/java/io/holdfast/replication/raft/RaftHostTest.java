@@ -987,4 +987,32 @@ class RaftHostTest {
                 base.segmentBytes(),
                 base.freeSpaceMinBytes());
     }
+
+    /** A site that is fenced closes its lineage, and hands over all that its log has. */
+    @Test
+    void aWriteThatIsInTheLogWhenItsLineageClosesIsUnknown() throws Exception {
+        TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
+        TestNode l2 = node("l2", Site.LOCAL, "127.10.11.45", RaftSettings.LOOPBACK);
+        RaftGroupSpec spec =
+                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), l2.member(true, 0)));
+        l1.host.createLineage(spec);
+        l2.host.createLineage(spec);
+        eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
+        l1.host.seed(
+                LINEAGE1,
+                SeedSnapshot.of(
+                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+        l2.host.closeLineage(LINEAGE1);
+        long before = l1.host.lastIndex(LINEAGE1);
+        var pending =
+                l1.host.submit(
+                        LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()), UUID.randomUUID());
+        eventually(
+                "it is in the log", () -> l1.host.lastIndex(LINEAGE1) > before || pending.isDone());
+
+        l1.host.closeLineage(LINEAGE1);
+
+        assertThatThrownBy(() -> RaftHost.await(pending))
+                .isInstanceOf(SubmitException.OutcomeUnknown.class);
+    }
 }
