@@ -82,8 +82,12 @@ final class PacketDelayer implements AutoCloseable {
     private void step(boolean everything) throws IOException {
         for (Line line : lines) {
             long now = System.nanoTime();
-            long until = now + oneWay.toNanos();
-            line.queue().arrived(packet -> line.waiting().add(new Waiting(packet, until)));
+            line.queue()
+                    .arrived(packet -> {
+                        // Not from now: a packet that has arrived since would leave early.
+                        long until = System.nanoTime() + oneWay.toNanos();
+                        line.waiting().add(new Waiting(packet, until));
+                    });
             @Nullable Waiting last = null;
             while (!line.waiting().isEmpty()
                     && (everything || line.waiting().element().until() - now <= 0)) {
