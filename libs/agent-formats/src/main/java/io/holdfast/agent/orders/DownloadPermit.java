@@ -12,7 +12,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.transport.auth.SignedBytes;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RpcErrors;
-import io.holdfast.transport.wire.WireCodec;
 import java.security.GeneralSecurityException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -38,7 +37,9 @@ public record DownloadPermit(UUID piece, String path) {
 
     /** The value of {@link #CONSENT}. */
     public static String consent(UUID client, TlsMaterial administrator) {
-        SignedBytes signed = SignedBytes.sign(PURPOSE, WireCodec.bytes(client), administrator);
+        SignedBytes signed =
+                SignedBytes.sign(
+                        PURPOSE, ByteString.copyFromUtf8(client.toString()), administrator);
         return Base64.getEncoder()
                 .encodeToString(
                         SignedStatement.newBuilder()
@@ -65,9 +66,7 @@ public record DownloadPermit(UUID piece, String path) {
         try {
             signed(order.getConsent())
                     .requireAdministrator(
-                            PURPOSE,
-                            WireCodec.bytes(UUID.fromString(agent.identity().id())),
-                            agent);
+                            PURPOSE, ByteString.copyFromUtf8(agent.identity().id()), agent);
         } catch (GeneralSecurityException e) {
             throw RpcErrors.refused(
                     "The consent to downloads is not valid: " + e.getMessage(),
