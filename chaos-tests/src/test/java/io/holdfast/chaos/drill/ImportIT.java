@@ -187,8 +187,10 @@ class ImportIT {
         assertThat(
                         sh(
                                 6,
-                                "mkdir -p o/in; echo 1 >o/in/a; echo 2 >o/out; tar -PcC o/in a ../out | import tar - --client odd"))
+                                "mkdir -p o/in; echo 1 >o/in/a; echo 2 >o/out; tar -PcC o/in a ../out | import tar - --client odd --time 2025-01-01"))
                 .contains("../out: its path has '..'", "/a imported in part");
+        assertThat(sh(6, "tar -cf o.tar o; import tar - --client odd --time 2025-01-01 <o.tar"))
+                .contains("this one was not read");
         assertThat(cluster.says(0, "client", "list"))
                 .as("an import is no backup of today")
                 .containsPattern("odd.*never");

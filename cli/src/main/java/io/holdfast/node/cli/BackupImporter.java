@@ -9,6 +9,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.imports.ForeignBackup;
+import io.holdfast.node.imports.foreign.TarArchive;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Resource;
@@ -75,6 +76,10 @@ final class BackupImporter {
         UUID known =
                 present.computeIfAbsent(client.id(), this::importedBefore).get(backup.origin());
         if (known != null) {
+            if (TarArchive.isKnownByTimeAlone(backup)) {
+                warn(
+                        "An archive with this --time was imported from standard input before, so this one was not read. If it is another archive, give another time.");
+            }
             return record(client, backup, State.ALREADY_THERE, known, "already there as " + known);
         }
         JobView job;

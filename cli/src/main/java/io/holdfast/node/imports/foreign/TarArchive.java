@@ -28,8 +28,14 @@ import org.apache.commons.compress.compressors.zstandard.ZstdUtils;
 /** A tar archive as a backup: plain, or compressed with gzip, bzip2, zstd or xz. */
 public final class TarArchive {
     private static final int BUFFER_BYTES = 1 << 16;
+    private static final String STANDARD_INPUT = "standard input";
 
     private TarArchive() {}
+
+    /** Whether another archive may have the same origin. */
+    public static boolean isKnownByTimeAlone(ForeignBackup backup) {
+        return backup.origin().startsWith("tar/") && backup.name().equals(STANDARD_INPUT);
+    }
 
     /** The archive in a file. Reads it once for its origin, which is the same for a copy. */
     public static ForeignBackup ofFile(Path file, Instant time) throws IOException {
@@ -53,7 +59,7 @@ public final class TarArchive {
         String origin = "tar/" + time.toString().replaceAll("[:.+]", "-");
         return new ForeignBackup(
                 origin,
-                "standard input",
+                STANDARD_INPUT,
                 "",
                 time,
                 List.of("/"),
