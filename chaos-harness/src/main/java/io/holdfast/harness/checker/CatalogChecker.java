@@ -21,9 +21,15 @@ public final class CatalogChecker {
         Map<String, Long> completeAt = new TreeMap<>();
         for (Operation read : reads) {
             Map<String, String> sizes = read.map("sizes");
-            boolean refilling = isRefilling(history, read, completeAt);
-            if (set.backups().keySet().stream()
-                    .filter(piece -> set.isProtectedAt(piece, read.start()))
+            long wiped = wipedAt(history, read);
+            // A wiped node refills its catalog from the other site. It may lack rows until a read
+            // has found it complete, also with backups whose protection no client has seen yet.
+            boolean refilling = completeAt.getOrDefault(read.node(), 0L) < wiped;
+            if (set.backups().entrySet().stream()
+                    .filter(backup ->
+                            backup.getValue().start() < wiped
+                                    || set.isProtectedAt(backup.getKey(), read.start()))
+                    .map(Map.Entry::getKey)
                     .allMatch(piece ->
                             sizes.containsKey(piece) || set.mayBeExpiredAt(piece, read.end()))) {
                 completeAt.put(read.node(), read.start());
@@ -80,14 +86,15 @@ public final class CatalogChecker {
         return findings.result("catalog", reads.size() + " reads; " + String.join(", ", sums));
     }
 
-    /** A wiped node fills its catalog again from the other site. It may lack rows until a read has found it complete. */
-    private static boolean isRefilling(
-            List<Operation> history, Operation read, Map<String, Long> completeAt) {
+    /** The end of the last wipe of the read's node; 0 without one. */
+    private static long wipedAt(List<Operation> history, Operation read) {
         return Operation.all(history, OperationType.FAULT).stream()
-                .anyMatch(op ->
+                .filter(op ->
                         op.text("fault").equals("wipe")
                                 && op.list("machines").contains(read.node())
-                                && op.start() < read.end()
-                                && completeAt.getOrDefault(read.node(), 0L) < op.end());
+                                && op.start() < read.end())
+                .mapToLong(Operation::end)
+                .max()
+                .orElse(0);
     }
 }

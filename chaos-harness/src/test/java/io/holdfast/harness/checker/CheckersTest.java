@@ -159,19 +159,28 @@ class CheckersTest {
         expect(INVALID, CatalogChecker.check(readsAfterWipe(List.of(all, Map.of()))));
     }
 
+    @Test
+    void aWipedCatalogIsNotCompleteWithoutABackupWhoseProtectionIsSeenLater() {
+        TestHistory history =
+                backup().ok(OperationType.BACKUP, "piece", "q", "bytes", 1)
+                        .ok(OperationType.FAULT, "fault", "wipe", "machines", List.of("l1"))
+                        .ok(OperationType.READ_CATALOG, "sizes", Map.of("p", 7))
+                        .ok(OperationType.LIST_PROTECTED, "pieces", List.of("p", "q"))
+                        .ok(OperationType.READ_CATALOG, "sizes", Map.of("p", 7));
+        expect(VALID, CatalogChecker.check(withFinalCatalogs(history, Map.of("p", 7, "q", 1))));
+    }
+
     private static List<Operation> readsAfterWipe(List<Map<String, Integer>> reads) {
         TestHistory history =
                 backup().ok(OperationType.FAULT, "fault", "wipe", "machines", List.of("l1"));
         reads.forEach(sizes -> history.ok(OperationType.READ_CATALOG, "sizes", sizes));
+        return withFinalCatalogs(history, Map.of("p", 7));
+    }
+
+    private static List<Operation> withFinalCatalogs(
+            TestHistory history, Map<String, Integer> sizes) {
         for (String site : List.of("local", "dr")) {
-            history.ok(
-                    OperationType.READ_CATALOG,
-                    "site",
-                    site,
-                    "last",
-                    true,
-                    "sizes",
-                    Map.of("p", 7));
+            history.ok(OperationType.READ_CATALOG, "site", site, "last", true, "sizes", sizes);
         }
         return history.ops;
     }
