@@ -17,6 +17,7 @@ import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -94,7 +95,7 @@ final class ChaosRun {
         if (interruptions.isEmpty()) {
             attempt(() -> run.operator().awaitRecovery(true));
         }
-        for (Workload workload : List.of(Workload.BACKUPS, Workload.CATALOG, Workload.GC)) {
+        for (Workload workload : EnumSet.complementOf(EnumSet.of(Workload.RECOVERY))) {
             finalReads(workload);
         }
         attempt(run.resources()::finalRead);
