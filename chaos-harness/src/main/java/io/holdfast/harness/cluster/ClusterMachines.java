@@ -94,6 +94,9 @@ public final class ClusterMachines implements AutoCloseable {
                             + Files.copy(bugJar.get(), config.resolveSibling("planted-bug.jar")));
             program.removeIf(option -> option.startsWith("-XX:AOTCache="));
         }
+        // Linux shares the processors between sessions. In a common one, the busy threads of the
+        // other machines would starve the one thread of a server that starts.
+        program.addFirst("setsid");
         backend.add(new ClusterBackend.Machine(node, addresses, data, program));
         if (spec.clocks()) {
             backend.ownClock(node);
