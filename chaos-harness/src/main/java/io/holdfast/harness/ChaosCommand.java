@@ -234,12 +234,26 @@ public final class ChaosCommand implements Callable<Integer> {
     }
 
     private Iterator<RunSpec> runs() {
+        List<FaultChoice> choices =
+                switch (faults) {
+                    case "none" -> List.of();
+                    case "all" ->
+                            Arrays.stream(Fault.values())
+                                    .map(fault -> new FaultChoice(fault, Optional.empty()))
+                                    .toList();
+                    default -> parse("--fault", faults, FaultChoice::parse);
+                };
         if (suite != null) {
-            refuseWith("--suite", "--workload", "--fault", "--minutes", "--plant", "--soak");
+            refuseWith("--suite", "--workload", "--minutes", "--plant", "--soak");
+            if (suite != Suite.MATRIX) {
+                refuseWith("--suite " + Names.of(suite), "--fault");
+            } else if (choices.isEmpty()) {
+                throw new ParameterException(line, "--suite matrix needs at least one fault");
+            }
             if (suite == Suite.LAYOUTS || suite == Suite.BUGS) {
                 refuseWith("--suite " + Names.of(suite), "--layout");
             }
-            return suite.runs(layout, backend, seed == null ? 1 : seed).iterator();
+            return suite.runs(layout, backend, choices, seed == null ? 1 : seed).iterator();
         }
         if (!(minutes > 0 && minutes <= MOST_MINUTES)) {
             throw new ParameterException(
@@ -259,15 +273,6 @@ public final class ChaosCommand implements Callable<Integer> {
                                         "--workload",
                                         workloads,
                                         name -> Names.parse(Workload.class, name)));
-        List<FaultChoice> choices =
-                switch (faults) {
-                    case "none" -> List.of();
-                    case "all" ->
-                            Arrays.stream(Fault.values())
-                                    .map(fault -> new FaultChoice(fault, Optional.empty()))
-                                    .toList();
-                    default -> parse("--fault", faults, FaultChoice::parse);
-                };
         return LongStream.iterate(first, n -> n + 1)
                 .limit(soak == null ? 1 : Long.MAX_VALUE)
                 .mapToObj(n ->

@@ -7,6 +7,7 @@ import io.holdfast.harness.fault.Fault;
 import io.holdfast.harness.fault.FaultChoice;
 import io.holdfast.harness.workload.Workload;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +31,8 @@ enum Suite {
         return description;
     }
 
-    List<RunSpec> runs(Layout layout, Backend backend, long seed) {
+    /** @param matrixFaults the faults of {@link #MATRIX}; the other suites have their own */
+    List<RunSpec> runs(Layout layout, Backend backend, List<FaultChoice> matrixFaults, long seed) {
         return switch (this) {
             case CI ->
                     List.of(
@@ -59,17 +61,15 @@ enum Suite {
                             .toList();
             // The clock comes last, because it needs a cluster of its own.
             case MATRIX ->
-                    Stream.concat(
-                                    Arrays.stream(Fault.values())
-                                            .filter(fault -> fault != Fault.CLOCK),
-                                    Stream.of(Fault.CLOCK))
+                    matrixFaults.stream()
+                            .sorted(Comparator.comparing(choice -> choice.fault() == Fault.CLOCK))
                             .map(fault ->
                                     new RunSpec(
                                             layout,
                                             backend,
                                             Optional.empty(),
                                             EnumSet.allOf(Workload.class),
-                                            List.of(new FaultChoice(fault, Optional.empty())),
+                                            List.of(fault),
                                             seed,
                                             0.25))
                             .toList();

@@ -5,16 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.harness.bug.PlantedBug;
 import io.holdfast.harness.cluster.ClusterSpec.Backend;
 import io.holdfast.harness.cluster.Layout;
+import io.holdfast.harness.fault.FaultChoice;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ChaosCommandTest {
+    private static final List<FaultChoice> CLOCK_AND_KILL =
+            List.of(FaultChoice.parse("clock"), FaultChoice.parse("kill:leader"));
+
     private final StringWriter errors = new StringWriter();
 
     private int checkUsage(String words) {
@@ -32,6 +37,7 @@ class ChaosCommandTest {
                 "--workload register, | choose from register",
                 "--minutes 0 | above 0",
                 "--soak 8 | 90m or 8h",
+                "--suite matrix --fault none | at least one fault",
                 "--suite ci --fault kill | cannot be combined with --fault"
             })
     void badInputIsRefusedWithTheChoices(String words, String message) {
@@ -42,7 +48,8 @@ class ChaosCommandTest {
     @Test
     void theCommandThatRepeatsARunIsAccepted() {
         for (Suite suite : Suite.values()) {
-            for (RunSpec run : suite.runs(Layout.TWO_NODES, Backend.NAMESPACES, 1)) {
+            for (RunSpec run :
+                    suite.runs(Layout.TWO_NODES, Backend.NAMESPACES, CLOCK_AND_KILL, 1)) {
                 assertThat(checkUsage(run.command().replace("ops/chaos ", "")))
                         .as("%s", errors)
                         .isZero();
@@ -67,5 +74,12 @@ class ChaosCommandTest {
         for (PlantedBug bug : PlantedBug.values()) {
             assertThat(bug.compile(folder.resolve(bug.name()))).isNotEmptyFile();
         }
+    }
+
+    @Test
+    void theMatrixHasARunForEachChosenFaultWithTheClockLast() {
+        assertThat(Suite.MATRIX.runs(Layout.TWO_NODES, Backend.NAMESPACES, CLOCK_AND_KILL, 1))
+                .extracting(RunSpec::faults)
+                .isEqualTo(CLOCK_AND_KILL.reversed().stream().map(List::of).toList());
     }
 }
