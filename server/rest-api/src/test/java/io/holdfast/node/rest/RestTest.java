@@ -32,6 +32,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -430,6 +431,37 @@ class RestTest {
                     .isEqualTo(ApiException.Kind.UNKNOWN);
             assertThat(catchThrowableOfType(ApiException.class, lost::status).kind())
                     .isEqualTo(ApiException.Kind.UNAVAILABLE);
+        }
+    }
+
+    @Test
+    void aTlsErrorInTheAnswerLeavesAWriteUnknown() throws Exception {
+        TlsMaterial tls = PKI.of("operator", "ada");
+        SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION);
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> answerWithDamagedRecord(socket, context));
+            NodeApi node =
+                    RestClient.of(
+                                    TlsIdentity.pool(tls),
+                                    new TlsIdentity(tls),
+                                    Endpoint.of("127.0.0.1", socket.getLocalPort()))
+                            .api();
+            Requests.Backup backup = new Requests.Backup("c", null, "full", null);
+            ApiException error =
+                    catchThrowableOfType(ApiException.class, () -> node.startBackup(backup));
+            assertThat(error.kind()).as(error.getMessage()).isEqualTo(ApiException.Kind.UNKNOWN);
+        }
+    }
+
+    private static void answerWithDamagedRecord(ServerSocket socket, SSLContext context) {
+        byte[] applicationData = Arrays.copyOf(new byte[] {23, 3, 3, 0, 64}, 5 + 64);
+        try (Socket plain = socket.accept();
+                Socket secured = context.getSocketFactory().createSocket(plain, null, true)) {
+            secured.getInputStream().readNBytes(10);
+            plain.getOutputStream().write(applicationData);
+            plain.getInputStream().readAllBytes();
+        } catch (IOException e) {
+            // The client has hung up.
         }
     }
 
