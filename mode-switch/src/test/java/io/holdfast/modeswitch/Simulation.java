@@ -600,6 +600,7 @@ final class Simulation {
     }
 
     /** One step of a member's machine, and its effects; a crash may come between any two. */
+    @SuppressWarnings("OptionalEquality") // a new attempt may equal the last one
     void step(SimMember m, SiteEvent event) {
         counts.events++;
         SiteState before = m.state;
@@ -760,6 +761,7 @@ final class Simulation {
         return probability > 0 && random.nextDouble() < probability;
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // the module has no Error Prone annotations
     void trace(SimMember m, String format, Object... words) {
         if (trace != null) {
             trace.add(
@@ -768,6 +770,7 @@ final class Simulation {
         }
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // the module has no Error Prone annotations
     void trace(String format, Object... words) {
         if (trace != null) {
             trace.add(

@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -45,7 +46,8 @@ final class ProbeMain {
                                     ? socket.getInputStream()
                                             .transferTo(OutputStream.nullOutputStream())
                                     : System.currentTimeMillis() / 1000;
-                    socket.getOutputStream().write(Long.toString(answer).getBytes());
+                    socket.getOutputStream()
+                            .write(Long.toString(answer).getBytes(StandardCharsets.UTF_8));
                 }
             }
         }
@@ -97,7 +99,8 @@ final class ProbeMain {
             socket.getOutputStream().write('b');
             socket.getOutputStream().write(new byte[bytes]);
             socket.shutdownOutput();
-            String arrived = new String(socket.getInputStream().readAllBytes());
+            String arrived =
+                    new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             return arrived + " " + (System.nanoTime() - began) / 1000;
         }
     }

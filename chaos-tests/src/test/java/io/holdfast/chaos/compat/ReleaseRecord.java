@@ -91,7 +91,7 @@ record ReleaseRecord(Set<String> commands, JsonNode json) {
                         forms.valueStream()
                                 .filter(now -> was.isArray() == now.isArray())
                                 .map(now -> types(current).ofAnswer(where, was, now))
-                                .min(Comparator.comparing(List::size))
+                                .min(Comparator.comparingInt(List::size))
                                 .orElse(
                                         List.of(
                                                 where

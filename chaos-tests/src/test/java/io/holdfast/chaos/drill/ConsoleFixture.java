@@ -12,6 +12,7 @@ import io.holdfast.chaos.cluster.ProgramCommandLines;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.function.Executable;
@@ -28,6 +29,7 @@ abstract class ConsoleFixture {
     Chromium browser;
 
     /** Makes a walk, on which no page may have a fault. */
+    @SuppressWarnings("AssignmentExpression") // subclasses use the resources through fields
     void judged(Executable walk) throws Throwable {
         AotTraining.prepare(System.out::println);
         try (var _ = browser = new Chromium();
@@ -52,7 +54,7 @@ abstract class ConsoleFixture {
                         new InProcessCli()
                                 .run(
                                         new PrintWriter(out),
-                                        new PrintWriter(System.err, true),
+                                        new PrintWriter(System.err, true, StandardCharsets.UTF_8),
                                         (command + " --json").split(" ")))
                 .as("%s", out)
                 .isZero();

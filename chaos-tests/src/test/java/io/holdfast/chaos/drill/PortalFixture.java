@@ -24,6 +24,7 @@ abstract class PortalFixture {
     /** A test folder. */
     Path tests;
 
+    @SuppressWarnings("AssignmentExpression") // subclasses use the resources through fields
     void walk(int network, Executable steps) throws Exception {
         try (var _ = browser = new Chromium();
                 var _ = cluster = new SmallCluster(network)) {

@@ -151,7 +151,7 @@ final class Runbook {
     private String filled(String text) {
         String any =
                 values.keySet().stream()
-                        .sorted(Comparator.comparing(String::length).reversed())
+                        .sorted(Comparator.comparingInt(String::length).reversed())
                         .map(Pattern::quote)
                         .collect(Collectors.joining("|"));
         return Pattern.compile(any)

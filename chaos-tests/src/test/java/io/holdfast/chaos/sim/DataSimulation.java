@@ -581,7 +581,7 @@ final class DataSimulation implements SimStore.Sweeping {
             self(site, new SiteEvent.LineageOpen(e.epoch()));
         } else if (effect instanceof SiteEffect.CommitEpochChange e) {
             commitChange(site, e);
-        } else if (effect instanceof SiteEffect.StartServices e) {
+        } else if (effect instanceof SiteEffect.StartServices) {
             site.services = true;
             site.heard = now;
             site.acked = 0;
@@ -1015,8 +1015,7 @@ final class DataSimulation implements SimStore.Sweeping {
                 boolean held =
                         (leader.held >> piece & 1) != 0 && mutation != Mutation.G6_HOLD_IGNORED;
                 Retention retention =
-                        new Retention(
-                                java.util.Optional.of(Duration.ofSeconds(300)), 1, 0, 0, 0, 0);
+                        new Retention(java.util.Optional.of(Duration.ofMinutes(5)), 1, 0, 0, 0, 0);
                 all.add(
                         new RetentionPlan.Piece(
                                 pieceIds[piece],

@@ -47,6 +47,7 @@ enum Mutation {
     final String seen;
 
     /** The clauses of the collector that are off. */
+    @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
     final Set<String> clauses;
 
     Mutation(String seen, String... clauses) {

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -150,7 +151,7 @@ class AdviceTest {
     }
 
     /** All texts in the classes of the program, with U+0001 where one is filled in. */
-    private static TreeSet<String> texts() throws IOException, URISyntaxException {
+    private static NavigableSet<String> texts() throws IOException, URISyntaxException {
         TreeSet<String> texts = new TreeSet<>();
         // One class for each module that speaks to people, or whose exceptions reach them.
         for (Class<?> one :
@@ -176,7 +177,7 @@ class AdviceTest {
         return texts;
     }
 
-    private static void collect(Path classes, TreeSet<String> texts) throws IOException {
+    private static void collect(Path classes, NavigableSet<String> texts) throws IOException {
         try (Stream<Path> files = Files.walk(classes)) {
             for (Path file : (Iterable<Path>) files::iterator) {
                 if (file.toString().endsWith(".class")) {

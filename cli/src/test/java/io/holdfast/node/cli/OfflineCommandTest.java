@@ -214,8 +214,12 @@ class OfflineCommandTest {
         Path rows =
                 Files.writeString(
                         temp.resolve("rows"),
-                        "# local remote\n127.10.11.44:6543 -> 127.50.4.4:3456\n\n"
-                                + "127.10.11.45 127.50.4.4\n");
+                        """
+                        # local remote
+                        127.10.11.44:6543 -> 127.50.4.4:3456
+
+                        127.10.11.45 127.50.4.4
+                        """);
         Result r =
                 holdfast(
                         "identifier",

@@ -93,6 +93,7 @@ final class GridTarget {
     }
 
     /** With the grid's own classes as they were just built, and Ignite's jars. */
+    @SuppressWarnings("BadInstanceof") // the pattern is a null check that names the value
     private static ClassLoader loader() throws Exception {
         List<URL> places = new ArrayList<>();
         places.add(

@@ -188,7 +188,8 @@ class CertificateManagerTest {
                             .chain()
                             .get(0)
                             .getNotAfter()
-                            .after(first.getNotAfter()));
+                            .toInstant()
+                            .isAfter(first.getNotAfter().toInstant()));
             assertThat(TlsMaterial.load(agent.resolve("identity")).chain().get(0).getPublicKey())
                     .isEqualTo(first.getPublicKey());
             await(revocations::isCurrent);

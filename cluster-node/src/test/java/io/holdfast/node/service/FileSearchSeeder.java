@@ -155,7 +155,7 @@ public final class FileSearchSeeder {
                             .formatted((n < 3 ? changes : lasting).nextInt())
                             .getBytes(UTF_8);
             Random facts = n < 10 ? changes : lasting;
-            long size = 1 + facts.nextInt(1 << 20);
+            long size = 1L + facts.nextInt(1 << 20);
             Timestamp time =
                     new Timestamp(
                             1_600_000_000L + facts.nextInt(100_000_000),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -21,7 +22,7 @@ class ChunkSealerTest {
     @Test
     void framesMatchTheGoldenFiles() throws Exception {
         try (ChunkSealer sealer = Samples.sealer()) {
-            byte[] plain = "Holdfast keeps what it took.\n".getBytes("US-ASCII");
+            byte[] plain = "Holdfast keeps what it took.\n".getBytes(StandardCharsets.US_ASCII);
             ChunkSealer.Sealed data = sealer.data(plain, 0, plain.length);
             Golden.assertMatches("frame-data.hex", data.frame());
             ChunkSealer.Sealed node = sealer.node(new byte[] {9, 8, 7}, List.of(CHILD));

@@ -73,6 +73,7 @@ class ChunkerTest {
     }
 
     @Test
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // the stream exists to fail
     void failureOfTheStreamIsTold() {
         InputStream broken =
                 new InputStream() {

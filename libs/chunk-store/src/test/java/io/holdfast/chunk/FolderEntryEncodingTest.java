@@ -3,7 +3,6 @@ package io.holdfast.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ManifestEntry.Hole;
-import io.holdfast.chunk.ManifestEntry.Type;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collections;
@@ -56,10 +55,12 @@ class FolderEntryEncodingTest {
                                 n.getAsInt())
                         .withDigest(n.getAsInt()),
                 ManifestEntry.directory(bytes(n), plain, reference(n)),
-                ManifestEntry.special(bytes(n), Type.SYMLINK, plain, bytes(n), 0, 0),
+                ManifestEntry.special(bytes(n), ManifestEntry.Type.SYMLINK, plain, bytes(n), 0, 0),
                 ManifestEntry.special(
                         new byte[] {'d'},
-                        n.getAsInt() == 1 ? Type.BLOCK_DEVICE : Type.CHARACTER_DEVICE,
+                        n.getAsInt() == 1
+                                ? ManifestEntry.Type.BLOCK_DEVICE
+                                : ManifestEntry.Type.CHARACTER_DEVICE,
                         plain,
                         new byte[0],
                         0,

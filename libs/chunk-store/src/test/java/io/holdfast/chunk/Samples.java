@@ -79,7 +79,7 @@ public final class Samples {
     public static byte[] text(RandomGenerator random, int length) {
         byte[] bytes = new byte[length];
         for (int i = 0; i < length; i++) {
-            bytes[i] = (byte) ("etaoin shrdlu\n".charAt(random.nextInt(14)));
+            bytes[i] = (byte) "etaoin shrdlu\n".charAt(random.nextInt(14));
         }
         return bytes;
     }

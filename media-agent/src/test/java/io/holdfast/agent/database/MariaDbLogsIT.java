@@ -8,6 +8,7 @@ import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
@@ -162,7 +163,10 @@ class MariaDbLogsIT extends DatabaseServers {
     /** The name is logged in UTF-8, with an odd number of high bytes before its doubled quote, and read in GBK. */
     private static void loadSavepoint(String payload) throws Exception {
         String hex =
-                HexFormat.of().formatHex(("SAVEPOINT `\u4e2d``" + payload + "`").getBytes("GBK"));
+                HexFormat.of()
+                        .formatHex(
+                                ("SAVEPOINT `\u4e2d``" + payload + "`")
+                                        .getBytes(Charset.forName("GBK")));
         complete(
                 client.restore(
                         forged(

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.proto.v1.Setting;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -149,7 +150,10 @@ class FolderSettingsAdapterTest {
         assertThatThrownBy(() -> SettingsAdapterFactory.load(file))
                 .hasMessageContainingAll("There is no " + file, "keys folder")
                 .hasMessageNotContaining("\"");
-        Files.write(file, "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}".getBytes("windows-1252"));
+        Files.write(
+                file,
+                "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}"
+                        .getBytes(Charset.forName("windows-1252")));
         assertThat(SettingsAdapterFactory.load(file)).isInstanceOf(FolderSettingsAdapter.class);
 
         for (String wrong :

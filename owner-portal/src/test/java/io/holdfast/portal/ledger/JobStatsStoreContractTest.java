@@ -107,6 +107,7 @@ abstract class JobStatsStoreContractTest {
     }
 
     @Test
+    @SuppressWarnings("EnumOrdinal") // any distinct number serves
     void eachJobCountsOnceAsWhatIsKnownOfItLast() throws Exception {
         for (int twice = 0; twice < 2; twice++) {
             for (FeedApi.Outcome outcome : FeedApi.Outcome.values()) {

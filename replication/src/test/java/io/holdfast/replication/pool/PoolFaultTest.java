@@ -250,9 +250,10 @@ class PoolFaultTest {
         try (StoreVerifier verifier =
                 new StoreVerifier(member.store, repairer, member.leveller::expected)) {
             UUID run = UUID.randomUUID();
-            StoreVerifier.Progress now;
-            while (!(now = verifier.verify(run, List.of(), false).orElseThrow()).ended()) {
+            StoreVerifier.Progress now = verifier.verify(run, List.of(), false).orElseThrow();
+            while (!now.ended()) {
                 Thread.sleep(5);
+                now = verifier.verify(run, List.of(), false).orElseThrow();
             }
             assertThat(now.problem()).isEmpty();
             return now;

@@ -77,6 +77,7 @@ public enum PoolMutation {
     }
 
     /** Loads the program anew, without this rule. */
+    @SuppressWarnings("BadInstanceof") // the pattern is a null check that names the value
     ClassLoader loader() {
         return new ClassLoader(PoolMutation.class.getClassLoader()) {
             @Override

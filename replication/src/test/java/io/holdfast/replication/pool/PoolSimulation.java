@@ -171,6 +171,7 @@ final class PoolSimulation {
         peace();
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     private void step() throws IOException {
         hours += STEP.toHours();
         any(steps).run();
@@ -338,6 +339,7 @@ final class PoolSimulation {
 
     // ---------------------------------------------------------------- mishaps
 
+    @SuppressWarnings("BadInstanceof") // the pattern is a null check that names the value
     private void die() throws IOException {
         if (anyMember(SimMember::isUp).orElse(null) instanceof SimMember member) {
             trace.add(member.name + " dies");
@@ -353,6 +355,7 @@ final class PoolSimulation {
                 });
     }
 
+    @SuppressWarnings("BadInstanceof") // the pattern is a null check that names the value
     private void revive() throws IOException {
         if (anyMember(m -> !m.answers()).orElse(null) instanceof SimMember member) {
             trace.add(member.name + " is back");
@@ -363,6 +366,7 @@ final class PoolSimulation {
         }
     }
 
+    @SuppressWarnings("BadInstanceof") // the pattern is a null check that names the value
     private void loseDisk() throws IOException {
         if (pool().map().members().size() > 1
                 && anyMember(this::isInPool).orElse(null) instanceof SimMember member) {
@@ -566,6 +570,7 @@ final class PoolSimulation {
     }
 
     /** One member goes through a whole collection, while the others do nothing. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     private void collectForDays() {
         anyMember(m -> m.answers() && isInPool(m))
                 .ifPresent(member -> {
@@ -657,6 +662,7 @@ final class PoolSimulation {
     }
 
     /** Everybody starts again, and nothing more happens to anybody. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     private void peace() throws IOException {
         trace.add("peace");
         running.clear();

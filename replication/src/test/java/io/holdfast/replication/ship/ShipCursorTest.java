@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +26,10 @@ class ShipCursorTest {
         assertThat(ShipCursor.of(folder.resolve("ship"), peer, own).load())
                 .isEqualTo(LogPosition.START);
 
-        Path file = Files.list(folder.resolve("ship")).findFirst().orElseThrow();
+        Path file;
+        try (Stream<Path> files = Files.list(folder.resolve("ship"))) {
+            file = files.findFirst().orElseThrow();
+        }
         byte[] whole = Files.readAllBytes(file);
         for (int length = 0; length < whole.length; length++) {
             Files.write(file, Arrays.copyOf(whole, length));

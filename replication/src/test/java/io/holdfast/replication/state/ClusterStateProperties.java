@@ -149,7 +149,7 @@ class ClusterStateProperties {
                         1,
                         StateCommand.EpochChange.first(epoch, Samples.LINEAGE, "init")));
         for (int i = 1; i < length; i++) {
-            long n = 20 + random.nextInt(8);
+            long n = 20L + random.nextInt(8);
             StateCommand command =
                     switch (random.nextInt(16)) {
                         case 0 -> new StateCommand.PutMbr(Samples.mbr());

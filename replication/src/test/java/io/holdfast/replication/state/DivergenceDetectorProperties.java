@@ -72,7 +72,7 @@ class DivergenceDetectorProperties {
 
         /** A random command; some are refused, some are repetitions. */
         void step(long firstJob) {
-            long n = 20 + random.nextInt(10);
+            long n = 20L + random.nextInt(10);
             switch (random.nextInt(10)) {
                 case 0, 1, 2, 3 ->
                         apply(

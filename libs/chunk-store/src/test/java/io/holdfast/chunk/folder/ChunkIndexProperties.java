@@ -119,6 +119,7 @@ class ChunkIndexProperties {
         return ids.getLast();
     }
 
+    @SuppressWarnings("EnumOrdinal") // any distinct number serves
     private void append() {
         for (int count = 1 + random.nextInt(12); count > 0; count--) {
             boolean again = !ids.isEmpty() && random.nextInt(3) == 0;

@@ -213,7 +213,7 @@ class FolderExplainTest {
         open(ONE_PACK);
         markTwice();
         GcPlan before = explain();
-        long damaged = header.frameBytes() + PackFormat.RECORD_BYTES;
+        long damaged = (long) header.frameBytes() + PackFormat.RECORD_BYTES;
         long garbage = records(going) + records(unexpired) - damaged;
         assertThat(bytes(before, Outcome.STAYS, "damaged")).isEqualTo(damaged);
         assertThat(before.bytes(Outcome.GOES)).isEqualTo(garbage);

@@ -56,7 +56,7 @@ class FolderFaultTest {
         try (FolderChunkStore store = FolderChunkStore.open(temporary, SMALL, disk)) {
             // At any point: in a record header, in a frame, in a new pack's header, in an index.
             for (int n = 0; n < 400; n++) {
-                disk.room = n * 37 % 1700;
+                disk.room = n * 37L % 1700;
                 byte[] frame = frame(n);
                 try {
                     append(store, frame);

@@ -11,6 +11,7 @@ import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -409,7 +410,7 @@ class FolderRecoveryTest {
                                     folder().toString())
                             .redirectErrorStream(true)
                             .start();
-            String said = new String(other.getInputStream().readAllBytes(), "UTF-8");
+            String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             other.waitFor();
             assertThat(said).contains("open already by another process");
         }

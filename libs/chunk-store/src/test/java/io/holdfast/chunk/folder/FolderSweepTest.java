@@ -408,8 +408,7 @@ class FolderSweepTest {
         ChunkId id = Samples.id(frame);
         TailEntry entry =
                 store.inventory().stream().filter(t -> t.id().equals(id)).findFirst().orElseThrow();
-        Path file =
-                folder.resolve("packs").resolve(PackFormat.packName((int) entry.after().pack()));
+        Path file = folder.resolve("packs").resolve(PackFormat.packName(entry.after().pack()));
         byte[] bytes = Files.readAllBytes(file);
         bytes[(int) entry.after().offset() - 5] ^= 1;
         Files.write(file, bytes);

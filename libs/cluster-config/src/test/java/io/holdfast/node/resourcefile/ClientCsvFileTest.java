@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.standard.TextFiles;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,7 @@ class ClientCsvFileTest {
     }
 
     private List<ResourceYamlFile.Entry> saved(String text, String charset) throws Exception {
-        return parse("h", TextFiles.decode(text.getBytes(charset)));
+        return parse("h", TextFiles.decode(text.getBytes(Charset.forName(charset))));
     }
 
     @Test

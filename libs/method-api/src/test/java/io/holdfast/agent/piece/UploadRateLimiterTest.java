@@ -16,7 +16,7 @@ class UploadRateLimiterTest {
             now = random.nextLong();
             long began = now;
             UploadRateLimiter pace = new UploadRateLimiter(() -> now);
-            long rate = 1_000 + random.nextInt(100_000_000);
+            long rate = 1_000L + random.nextInt(100_000_000);
             long sent = 0;
             long idle = 0;
             for (int i = 0; i < 500; i++) {

@@ -8,6 +8,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -80,7 +81,9 @@ class ExternalProgramTest {
     void aCancelledJobEndsAllThatItsProgramHasStarted() throws Exception {
         try (RunningProgram running = shell("sleep 600 & printf %9d $!; wait").start(monitor)) {
             long child =
-                    Long.parseLong(new String(running.stdout().readNBytes(9), "UTF-8").strip());
+                    Long.parseLong(
+                            new String(running.stdout().readNBytes(9), StandardCharsets.UTF_8)
+                                    .strip());
             ProcessHandle sleeper = ProcessHandle.of(child).orElseThrow();
             monitor.cancel();
             assertThatThrownBy(running::finish).isInstanceOf(CancellationException.class);

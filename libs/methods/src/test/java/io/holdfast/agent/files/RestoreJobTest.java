@@ -149,7 +149,7 @@ class RestoreJobTest {
                                             .addEntries(
                                                     Entry.newBuilder()
                                                             .setName(ByteString.copyFromUtf8(name))
-                                                            .setTypeValue(1)
+                                                            .setType(Entry.Type.FILE)
                                                             .setMode(0644)))
                             .build()
                             .toByteArray();
@@ -438,6 +438,7 @@ class RestoreJobTest {
     }
 
     @Test
+    @SuppressWarnings("ThreadPriorityCheck") // the wait ends by its condition
     void aTreeWithoutEndCanBeCancelled() throws Exception {
         ChunkId piece = doubled(60);
         JobMonitor monitor = new JobMonitor((level, path, text) -> {});

@@ -77,6 +77,7 @@ class PieceWriterTest {
         assertThat(storage.begin(client).knows(noted)).hasSize(1);
     }
 
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // the stream has no bytes
     private static InputStream endingWith(int size, FakeStorage.Step end) {
         return new SequenceInputStream(
                 new ByteArrayInputStream(TestTree.random(1, size)),

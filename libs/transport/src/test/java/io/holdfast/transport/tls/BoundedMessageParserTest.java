@@ -42,7 +42,8 @@ class BoundedMessageParserTest {
     private GrpcServerHost host;
     private ManagedChannel channel;
 
-    @SuppressWarnings("unchecked")
+    // A builder does not name its message type.
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     private static <M extends Message> M unknown(Message.Builder message) {
         UnknownFieldSet.Builder unknown = UnknownFieldSet.newBuilder();
         for (int i = 100; i < 1000; i++) {

@@ -219,6 +219,7 @@ class RawFramesTest {
     @ParameterizedTest
     @ValueSource(ints = {1_000, 16_000})
     @Tag("slow")
+    @SuppressWarnings("IdentityBinaryExpression") // each call sends
     void messagesThatNeverEndAreBoundedInFramesOfEverySize(int bytes) throws IOException {
         try (GrpcServerHost host =
                         GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))

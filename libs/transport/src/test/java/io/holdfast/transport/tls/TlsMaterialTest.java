@@ -149,7 +149,7 @@ class TlsMaterialTest {
                 parameters.setEndpointIdentificationAlgorithm("HTTPS");
                 socket.setSSLParameters(parameters);
                 socket.startHandshake();
-                int unused = socket.getInputStream().read();
+                var _ = socket.getInputStream().read();
             } catch (IOException e) {
                 // The server's objection says more.
             }

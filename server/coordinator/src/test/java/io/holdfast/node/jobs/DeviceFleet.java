@@ -189,6 +189,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     /** One device. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     public final class House
             implements SettingsAdapter,
                     DeviceSettingsHandler.Trust,

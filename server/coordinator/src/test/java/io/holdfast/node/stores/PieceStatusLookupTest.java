@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class PieceStatusLookupTest {
     /** Each storage asks again and again, and the record is another one after each entry. */
     @Test
+    @SuppressWarnings("ReachabilityFenceUsage") // nothing is needed after a failed assertion
     void noStateOfTheRecordIsKeptForHavingBeenAskedAbout() {
         PieceStatusLookup words =
                 new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));

@@ -472,7 +472,7 @@ class CompromisedAgentTest extends StorageContract {
         int taken = 0;
         try {
             for (; taken < 200; taken++) {
-                store.freeFrames = 200 - taken;
+                store.freeFrames = 200L - taken;
                 putAll(evil, session, List.of(TestFrames.data(taken, 8)));
             }
         } catch (RemoteException.Refused e) {
@@ -625,6 +625,7 @@ class CompromisedAgentTest extends StorageContract {
     }
 
     /** One job, on a disk of 1 MB that keeps all. @return whether all of its frames of 5 kB were taken */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     private boolean sends(StorageClient agent, String name, int frames) throws Exception {
         int job = ++jobs;
         StorageSession session =

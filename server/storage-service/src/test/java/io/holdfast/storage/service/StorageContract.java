@@ -359,7 +359,7 @@ abstract class StorageContract {
         StorageSession session = backup(client);
         putAll(client, session, frames);
         List<ChunkId> ids = new ArrayList<>(frames.stream().map(TestFrames::id).toList());
-        ids.addAll(ids);
+        ids.addAll(List.copyOf(ids));
         ids.add(TestFrames.id(TestFrames.data(-1, 10)));
         assertThat(client.missing(session, ids).stream()).containsExactly(6_000);
         AtomicLong read = new AtomicLong();
