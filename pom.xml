@@ -90,6 +90,7 @@
     <compiler.lint>-Xlint:all,-processing,-serial,-classfile</compiler.lint>
     <!-- Says nothing new: profile 'lint' puts Error Prone in its place. -->
     <compiler.checks>-Werror</compiler.checks>
+    <compiler.testChecks>-Werror</compiler.testChecks>
     <format.phase>none</format.phase>
     <surefire.extraArgs/>
     <!-- ops/nightly gives each check a folder of its own. -->
@@ -282,6 +283,9 @@
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
                   <arg>${compiler.lint}</arg>
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <arg>${compiler.testChecks}</arg>
                   <!-- Shared fakes and contract tests are compiled from their sources. -->
                   <arg>-sourcepath</arg>
                   <arg>${test.fixtures}</arg>
@@ -419,7 +423,10 @@
       <properties>
         <format.phase>validate</format.phase>
         <!-- Off: matters of taste (Javadoc summaries, parentheses, annotations for API evolution). Every other check fails the build when it warns. -->
-        <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</compiler.checks>
+        <errorprone.options>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.options>
+        <compiler.checks>${errorprone.options} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=true</compiler.checks>
+        <!-- Tests name loopback addresses, keep sample bytes in records, and assert identity. -->
+        <compiler.testChecks>${errorprone.options} -XepCompilingTestOnlyCode -Xep:NullAway:OFF -Xep:AddressSelection:OFF -Xep:ArrayRecordComponent:OFF -Xep:ReferenceEquality:OFF</compiler.testChecks>
       </properties>
     </profile>
     <profile>
