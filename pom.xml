@@ -300,7 +300,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading ${surefire.extraArgs}</argLine>
+            <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading "@${holdfast.sources}/ops/jvm/test.options" ${surefire.extraArgs}</argLine>
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <reportsDirectory>${surefire.reports}</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
