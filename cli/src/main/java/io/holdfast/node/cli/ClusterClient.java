@@ -183,6 +183,15 @@ final class ClusterClient implements AutoCloseable {
      * one that took the connection is waited for: busy is not down.
      */
     List<NodeHealth> look(List<OperatorContext.Node> nodes) {
+        return health(nodes, false);
+    }
+
+    /** As {@link #look}, for a command that needs each node and not only the best: a busy one is waited for even when others have answered. */
+    List<NodeHealth> healthOfAll(List<OperatorContext.Node> nodes) {
+        return health(nodes, true);
+    }
+
+    private List<NodeHealth> health(List<OperatorContext.Node> nodes, boolean needsAll) {
         List<NodeHealth> seen = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             ExecutorCompletionService<NodeHealth> answers =
@@ -198,7 +207,7 @@ final class ClusterClient implements AutoCloseable {
                         answers.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (answer == null) {
                     if (deadline - began > USUAL.toNanos()
-                            || seen.stream().anyMatch(NodeHealth::answered)) {
+                            || !needsAll && seen.stream().anyMatch(NodeHealth::answered)) {
                         break;
                     }
                     notes.accept(
@@ -211,7 +220,7 @@ final class ClusterClient implements AutoCloseable {
                 }
                 NodeHealth one = answer.get();
                 seen.add(one);
-                if (one.answered()) {
+                if (one.answered() && !needsAll) {
                     Duration grace = one.writable() ? GRACE : STANDBY_GRACE;
                     deadline = Math.min(deadline, System.nanoTime() + grace.toNanos());
                 }

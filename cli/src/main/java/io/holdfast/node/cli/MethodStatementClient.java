@@ -172,7 +172,7 @@ final class MethodStatementClient {
 
     /** The nodes that keep packages, the best first; those that do not answer last. */
     List<ClusterClient.NodeHealth> nodes() {
-        return cluster.look(
+        return cluster.healthOfAll(
                 cluster.context().nodes().stream().filter(n -> n.site() != Site.WITNESS).toList());
     }
 }

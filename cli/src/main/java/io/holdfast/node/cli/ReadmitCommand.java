@@ -60,7 +60,7 @@ final class ReadmitCommand extends ApiCommand {
                     "its voting state is intact",
                     "Start it: holdfast server --config " + file + ".");
         }
-        List<ClusterClient.NodeHealth> seen = cluster.look(cluster.context().nodes());
+        List<ClusterClient.NodeHealth> seen = cluster.healthOfAll(cluster.context().nodes());
         checkSite(config, seen);
         ClusterClient.NodeHealth leader =
                 seen.stream()

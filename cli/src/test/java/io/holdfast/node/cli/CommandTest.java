@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
@@ -1257,6 +1258,14 @@ class CommandTest {
                 () -> await("the standby's refusal", () -> !Set.of("health").containsAll(DR.asked));
         Result r = asked("backup", "crit");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
+    void readmitWaitsForANodeThatAnswersLaterThanTheLeader() {
+        DR.busy = () -> Uninterruptibles.sleepUninterruptibly(Duration.ofSeconds(2));
+        Result r = asked("readmit", "--config", cluster.resolve("nodes/d1/node.yml").toString());
+        assertThat(r.code()).as(r.out()).isEqualTo(ExitCode.REFUSED);
+        assertThat(r.err()).contains("it is running");
     }
 
     /** So it is in the first seconds of a cluster: the standby has no record, the active site no time. */
