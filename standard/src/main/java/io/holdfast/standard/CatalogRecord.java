@@ -39,6 +39,9 @@ public record CatalogRecord(
     /** The optional field of a backup that another program made: {@code PROGRAM/ID}. */
     public static final String IMPORTED = "imported";
 
+    /** The optional field with the bytes that the backup sent, after deduplication and compression. */
+    public static final String STORED = "stored";
+
     /** The optional field with the epoch microseconds until which retention leaves an imported backup alone. */
     public static final String KEEP_UNTIL = "keepUntil";
 
@@ -73,5 +76,12 @@ public record CatalogRecord(
                 bytes,
                 originCatalog,
                 fields);
+    }
+
+    /** Whether another backup is of the same paths and named sources. */
+    public boolean hasSameSources(CatalogRecord other) {
+        return dataPiece.equals(other.dataPiece)
+                && optional.getOrDefault(SOURCES, "")
+                        .equals(other.optional.getOrDefault(SOURCES, ""));
     }
 }

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.ChangeCounts;
 import io.holdfast.agent.proto.v1.CompareOrder;
 import io.holdfast.agent.proto.v1.CompareReply;
+import io.holdfast.agent.tree.ChangeCounter;
 import io.holdfast.agent.tree.ChangeLister;
 import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.FileAttributes;
@@ -151,5 +153,39 @@ class TreeDiffTest {
                 both.get(1),
                 changes::add);
         assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void countsEachRenameOnceAndEncryptedFilesOnlyInThePlaceOfOthers() throws IOException {
+        PieceReader older =
+                memory.open(
+                        memory.file("deleted", "d"),
+                        memory.file("edited.x", "one"),
+                        memory.folder("from", memory.file("a", "twin"), memory.file("b.x", "b")));
+        PieceReader newer =
+                memory.open(
+                        memory.file("edited.x", "three"),
+                        memory.file("new1.x", "1"),
+                        memory.file("new2.x", "2"),
+                        memory.folder(
+                                "to",
+                                memory.file("a", "twin"),
+                                memory.file("b.x", "b"),
+                                memory.file("c", "twin")));
+        assertThat(
+                        ChangeCounter.count(
+                                older,
+                                newer,
+                                path -> new String(path, UTF_8).endsWith(".x"),
+                                () -> false))
+                .isEqualTo(
+                        ChangeCounts.newBuilder()
+                                .setAdded(3)
+                                .setChanged(1)
+                                .setRenamed(2)
+                                .setDeleted(1)
+                                .setEncrypted(2)
+                                .build());
+        assertThat(ChangeCounter.count(older, newer, _ -> false, () -> true).getPartial()).isTrue();
     }
 }

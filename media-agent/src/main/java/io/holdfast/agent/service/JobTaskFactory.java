@@ -111,6 +111,9 @@ final class JobTaskFactory {
                     "If the client was moved just now, run the backup again; else: holdfast client enrol "
                             + name);
         }
+        ChangeReporter reporter =
+                new ChangeReporter(
+                        keys, WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES));
         JobTask work =
                 monitor -> {
                     try (RemoteStorage session =
@@ -124,7 +127,7 @@ final class JobTaskFactory {
                                 what.getBytesPerSecond() == 0
                                         ? session
                                         : pace.limit(session, what.getBytesPerSecond(), monitor);
-                        return transfer.run(sent, monitor)
+                        return reporter.run(transfer, sent, monitor)
                                 .setMethods(versions)
                                 .setAgentVersion(options.version());
                     }

@@ -69,9 +69,11 @@ public final class TreeDiff {
     private final PieceReader older;
     private final PieceReader newer;
     private final Sink sink;
+    private final boolean readsContent;
     private final Deque<Level> levels = new ArrayDeque<>();
 
-    private TreeDiff(PieceReader older, PieceReader newer, Sink sink) {
+    private TreeDiff(PieceReader older, PieceReader newer, Sink sink, boolean readsContent) {
+        this.readsContent = readsContent;
         this.older = older;
         this.newer = newer;
         this.sink = sink;
@@ -85,7 +87,13 @@ public final class TreeDiff {
             @Nullable ManifestEntry after,
             Sink sink)
             throws IOException {
-        new TreeDiff(older, newer, sink).run(before, after);
+        new TreeDiff(older, newer, sink, true).run(before, after);
+    }
+
+    /** Compares two whole pieces for a caller who may not read content. A file that would have to be read is judged by its attributes. */
+    static void compareManifests(PieceReader older, PieceReader newer, Sink sink)
+            throws IOException {
+        new TreeDiff(older, newer, sink, false).run(older.root(), newer.root());
     }
 
     /** Reports an entry and all below it as added. */
@@ -170,6 +178,9 @@ public final class TreeDiff {
         }
         if (is.size() == 0 || is.size() > SHARED_BYTES || (was.digest() != 0 && is.digest() != 0)) {
             return false;
+        }
+        if (!readsContent) {
+            return was.attributes().equals(is.attributes());
         }
         try {
             return Arrays.equals(content(older, was), content(newer, is));

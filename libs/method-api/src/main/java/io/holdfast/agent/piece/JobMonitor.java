@@ -5,6 +5,7 @@ import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.PathEscaper;
 import java.io.IOException;
 import java.time.Duration;
@@ -65,6 +66,8 @@ public final class JobMonitor {
     private final AtomicInteger warnings = new AtomicInteger();
     private final AtomicInteger errors = new AtomicInteger();
     private final Log log;
+    private final EncryptedPaths encryptedPaths = new EncryptedPaths();
+    private volatile Optional<PieceHeader> committedPiece = Optional.empty();
     private volatile String phase = FIRST_PHASE;
     private volatile boolean cancelled;
     private volatile long mostBytes = Long.MAX_VALUE;
@@ -366,5 +369,19 @@ public final class JobMonitor {
                 .setChunksDurable(with == null ? 0 : with.durableFrames())
                 .setPhase(phase)
                 .build();
+    }
+
+    /** Where a backup notes the files that look encrypted. */
+    public EncryptedPaths encryptedPaths() {
+        return encryptedPaths;
+    }
+
+    /** The whole piece that this job has committed. Its session cannot read that header back. */
+    public Optional<PieceHeader> committedPiece() {
+        return committedPiece;
+    }
+
+    void committed(PieceHeader piece) {
+        committedPiece = Optional.of(piece);
     }
 }

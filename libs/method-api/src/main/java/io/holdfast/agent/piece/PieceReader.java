@@ -74,7 +74,13 @@ public final class PieceReader implements AutoCloseable {
                             + " when asked for "
                             + id);
         }
-        PieceHeader header = PieceHeader.parse(frame);
+        return open(storage, key, PieceHeader.parse(frame), checkCancelled);
+    }
+
+    /** The same for a caller who has the header. */
+    public static PieceReader open(
+            FrameSource storage, PieceKey key, PieceHeader header, Runnable checkCancelled)
+            throws IOException {
         if (header.part()) {
             throw new JobFailed(
                     "Backup "

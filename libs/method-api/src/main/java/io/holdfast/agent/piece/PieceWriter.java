@@ -195,9 +195,11 @@ public final class PieceWriter {
                         root,
                         keys);
         JobStorage.Committed answer = storage.commit(header.frame());
-        return answer.missing().isEmpty()
-                ? new Committed(header.id(), root.id(), contents.bytes(), contents.files())
-                : new Lacking(answer.missing());
+        if (!answer.missing().isEmpty()) {
+            return new Lacking(answer.missing());
+        }
+        monitor.committed(header);
+        return new Committed(header.id(), root.id(), contents.bytes(), contents.files());
     }
 
     /** Opens a lane for one thread of the source. A lane holds about 20 MB, until {@link #write} ends. */

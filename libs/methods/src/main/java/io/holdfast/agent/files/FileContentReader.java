@@ -123,7 +123,7 @@ final class FileContentReader {
                     if (before.size() > small.length) {
                         parts.reading(chunks);
                     }
-                    OpenFile.Data read = content(file, had, chunks, bundled);
+                    OpenFile.Data read = content(file, relative, had, chunks, bundled);
                     hook.afterRead(path);
                     int flags = file.flags();
                     boolean bare = file.isBare();
@@ -189,13 +189,18 @@ final class FileContentReader {
     /** Reads what is between the holes. */
     private OpenFile.Data content(
             OpenFile file,
+            byte[] path,
             Map<ByteBuffer, Reference> before,
             List<KnownChunk> chunks,
             boolean bundled)
             throws IOException {
         OpenFile.Data in = file.data();
-        if (file.stat().size() < small.length || in.expected() < small.length) {
+        boolean inspects = monitor.encryptedPaths().isEnabled();
+        if (inspects || file.stat().size() < small.length || in.expected() < small.length) {
             int size = in.readNBytes(small, 0, small.length);
+            if (inspects) {
+                monitor.encryptedPaths().inspect(path, small, size);
+            }
             if (size < small.length) {
                 boolean waits =
                         bundled && size <= SmallFileBundler.FILE_BYTES && in.holes().isEmpty();
@@ -204,7 +209,7 @@ final class FileContentReader {
                 }
                 return in;
             }
-            in = file.data(); // a file of the kernel, which does not say its size
+            in = file.data(); // also for a file of the kernel, which does not say its size
         }
         lane.stream(in, before, chunks);
         return in;

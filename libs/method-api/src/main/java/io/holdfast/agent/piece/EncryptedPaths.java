@@ -1,0 +1,46 @@
+package io.holdfast.agent.piece;
+
+import com.google.common.hash.BloomFilter;
+import com.google.common.hash.Funnels;
+import org.jspecify.annotations.Nullable;
+
+/** Remembers, in about 1 MB, which of the files that a backup reads look encrypted. Thread-safe. */
+public final class EncryptedPaths {
+    private static final int EXPECTED_PATHS = 1_000_000;
+
+    private volatile boolean enabled;
+    private @Nullable BloomFilter<byte[]> paths;
+
+    EncryptedPaths() {}
+
+    /** Until this is called nothing is inspected, which spares a first backup the work. */
+    public void enable() {
+        enabled = true;
+    }
+
+    public boolean isEnabled() {
+        return enabled;
+    }
+
+    /**
+     * @param path below the backup's root
+     * @param bytes the first {@code length} of the file
+     */
+    public void inspect(byte[] path, byte[] bytes, int length) {
+        if (EncryptionHeuristic.looksEncrypted(bytes, length)) {
+            add(path);
+        }
+    }
+
+    private synchronized void add(byte[] path) {
+        if (paths == null) {
+            paths = BloomFilter.create(Funnels.byteArrayFunnel(), EXPECTED_PATHS);
+        }
+        paths.put(path);
+    }
+
+    /** Can be true of other paths too, once there are hundreds of thousands. */
+    public synchronized boolean contains(byte[] path) {
+        return paths != null && paths.mightContain(path);
+    }
+}

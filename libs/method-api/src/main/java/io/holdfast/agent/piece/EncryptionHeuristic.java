@@ -1,0 +1,74 @@
+package io.holdfast.agent.piece;
+
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Guesses whether a file is encrypted, wholly or in part. Text has no control characters, and binary formats have mostly zeros among
+ * them; only random bytes have all equally often. Compressed data is random too, and is told apart by its signature. Pure.
+ */
+final class EncryptionHeuristic {
+    /** The start of a file is also judged alone, because the rest of a binary file would hide it. */
+    private static final int HEAD_BYTES = 256;
+
+    /** The values below 32, without white space and the escape of terminal colours. */
+    private static final int CONTROL_VALUES = 26;
+
+    private static final int MIN_DISTINCT = 8;
+
+    /** Finds random bytes that are a fortieth of a file. */
+    private static final int MAX_BYTES_PER_CONTROL = 400;
+
+    private static final List<byte[]> COMPRESSED_FORMATS =
+            Stream.of(
+                            "504b 377abcaf 52617221 213c6172 edabeedb 4d534346", // zip 7z rar deb
+                            // rpm cab
+                            "1f8b 425a68 fd377a58 28b52ffd 04224d18 5d0000", // gz bz2 xz zst lz4
+                            // lzma
+                            "7801 785e 789c 78da 5041434b ff744f63", // zlib, git
+                            "ffd8ff 89504e47 47494638 49492a00 4d4d002a", // jpeg png gif tiff
+                            "0000 1a45dfa3 52494646 4740 464c56 3026b275", // mp4 mkv riff ts flv
+                            // wmv
+                            "494433 fffb fff3 fff1 4f676753 664c6143", // mp3 aac ogg flac
+                            "25504446 774f46 3082 68737173", // pdf woff der squashfs
+                            "50415231 4f5243 4f626a01 5047444d50") // parquet orc avro pg_dump
+                    .flatMap(line -> Stream.of(line.split(" ")))
+                    .map(HexFormat.of()::parseHex)
+                    .toList();
+
+    private EncryptionHeuristic() {}
+
+    /** @param bytes the first {@code length} of the file */
+    static boolean looksEncrypted(byte[] bytes, int length) {
+        return COMPRESSED_FORMATS.stream()
+                        .noneMatch(signature ->
+                                Arrays.equals(
+                                        signature,
+                                        0,
+                                        signature.length,
+                                        bytes,
+                                        0,
+                                        Math.min(length, signature.length)))
+                && (hasRandomBytes(bytes, Math.min(length, HEAD_BYTES))
+                        || hasRandomBytes(bytes, length));
+    }
+
+    private static boolean hasRandomBytes(byte[] bytes, int length) {
+        int[] counts = new int[256];
+        for (int i = 0; i < length; i++) {
+            counts[bytes[i] & 0xff]++;
+        }
+        Arrays.fill(counts, '\t', '\r' + 1, 0);
+        counts[0x1b] = 0;
+        var controls = Arrays.stream(counts, 0, 32).filter(count -> count > 0).summaryStatistics();
+        double mean = (double) controls.getSum() / CONTROL_VALUES;
+        return controls.getCount() >= MIN_DISTINCT
+                && controls.getSum() >= length / MAX_BYTES_PER_CONTROL
+                // Three standard deviations, and some room for a header.
+                && controls.getMax() <= 1.5 * mean + 3 * Math.sqrt(mean) + 2
+                // Random data has five high bytes for each control character.
+                && Arrays.stream(counts, 128, 256).sum() >= 2 * controls.getSum();
+    }
+}

@@ -1,0 +1,114 @@
+package io.holdfast.agent.service;
+
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.ChangeCounts;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.tree.ChangeCounter;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.standard.CatalogRecord;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Runs a backup, and adds to its outcome how many files differ from the last backup of the same sources.
+ *
+ * @param earlier the headers of the client's backups that the ticket names, newest first
+ */
+record ChangeReporter(ClientKeys keys, List<ChunkId> earlier) {
+    /** The comparison may take half as long as the backup has, or this long. */
+    private static final Duration MIN_TIME_LIMIT = Duration.ofSeconds(30);
+
+    Outcome.Builder run(Method.Transfer backup, JobStorage storage, JobMonitor monitor)
+            throws IOException {
+        if (!earlier.isEmpty()) {
+            monitor.encryptedPaths().enable();
+        }
+        long began = System.nanoTime();
+        Outcome.Builder outcome = backup.run(storage, monitor);
+        long limitNanos = Math.max(MIN_TIME_LIMIT.toNanos(), (System.nanoTime() - began) / 2);
+        try {
+            compare(storage, monitor, System.nanoTime() + limitNanos)
+                    .ifPresent(outcome::setChanges);
+        } catch (IOException | RuntimeException e) {
+            // The backup is committed, and must not fail for its statistics.
+            monitor.say(
+                    "",
+                    "Not compared with the last backup, so not checked for ransomware: "
+                            + e.getMessage());
+        }
+        return outcome;
+    }
+
+    private Optional<ChangeCounts> compare(
+            FrameSource storage, JobMonitor monitor, long deadlineNanos) throws IOException {
+        PieceHeader made = monitor.committedPiece().orElse(null);
+        PieceHeader last = made == null ? null : predecessor(storage, made).orElse(null);
+        if (made == null || last == null) {
+            return Optional.empty();
+        }
+        try (PieceReader older =
+                        PieceReader.open(
+                                storage,
+                                header -> header.open(keys),
+                                last,
+                                monitor::checkCancelled);
+                PieceReader newer =
+                        PieceReader.open(
+                                storage,
+                                header -> header.open(keys),
+                                made,
+                                monitor::checkCancelled)) {
+            return Optional.of(
+                    ChangeCounter.count(
+                            older,
+                            newer,
+                            monitor.encryptedPaths()::contains,
+                            () -> System.nanoTime() - deadlineNanos > 0));
+        }
+    }
+
+    private Optional<PieceHeader> predecessor(FrameSource storage, PieceHeader made)
+            throws IOException {
+        for (ChunkId id : earlier) {
+            Optional<PieceHeader> header =
+                    header(storage, id).filter(other -> isComparable(other, made));
+            if (header.isPresent()) {
+                return header;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Empty where this storage lacks it, as after a failover. */
+    private static Optional<PieceHeader> header(FrameSource storage, ChunkId id)
+            throws IOException {
+        List<PieceHeader> found = new ArrayList<>();
+        try {
+            storage.read(List.of(id), (_, frame) -> found.add(PieceHeader.parse(frame)));
+        } catch (IOException e) {
+            if (PieceReader.damage(e) == null) {
+                throw e;
+            }
+        }
+        return found.stream().findFirst();
+    }
+
+    /** Under another key or chunking, equal files have different chunks. */
+    private static boolean isComparable(PieceHeader other, PieceHeader made) {
+        return !other.part()
+                && other.domain().equals(made.domain())
+                && other.keyEpoch() == made.keyEpoch()
+                && other.chunking().equals(made.chunking())
+                && other.record().hasSameSources(made.record())
+                && !other.record().optional().containsKey(CatalogRecord.IMPORTED);
+    }
+}

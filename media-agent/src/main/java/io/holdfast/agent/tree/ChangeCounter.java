@@ -1,0 +1,115 @@
+package io.holdfast.agent.tree;
+
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.ChangeCounts;
+import io.holdfast.chunk.ManifestEntry;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** Counts the files that differ between two backups, from their manifests alone. */
+public final class ChangeCounter implements TreeDiff.Sink {
+    /** Each added or removed file takes eight bytes of heap. */
+    private static final long MAX_DIFFERENCES = 1_000_000;
+
+    private final Predicate<byte[]> looksEncrypted;
+    private final BooleanSupplier mustStop;
+    private final ChangeCounts.Builder counts = ChangeCounts.newBuilder();
+
+    // Content ids: a file that is removed here and added there was renamed.
+    private final LongStream.Builder removed = LongStream.builder();
+    private final LongStream.Builder addedPlain = LongStream.builder();
+    private final LongStream.Builder addedEncrypted = LongStream.builder();
+    private long differences;
+
+    private static final class LimitReached extends IOException {}
+
+    private ChangeCounter(Predicate<byte[]> looksEncrypted, BooleanSupplier mustStop) {
+        this.looksEncrypted = looksEncrypted;
+        this.mustStop = mustStop;
+    }
+
+    /**
+     * @param looksEncrypted of a path in the newer backup
+     * @param mustStop ends the comparison with partial counts
+     */
+    public static ChangeCounts count(
+            PieceReader older,
+            PieceReader newer,
+            Predicate<byte[]> looksEncrypted,
+            BooleanSupplier mustStop)
+            throws IOException {
+        ChangeCounter counter = new ChangeCounter(looksEncrypted, mustStop);
+        try {
+            TreeDiff.compareManifests(older, newer, counter);
+        } catch (LimitReached e) {
+            counter.counts.setPartial(true);
+        }
+        return counter.result();
+    }
+
+    @Override
+    public void accept(TreeDiff.Change change) throws IOException {
+        if (++differences > MAX_DIFFERENCES || mustStop.getAsBoolean()) {
+            throw new LimitReached();
+        }
+        if (change.kind() == TreeDiff.Kind.METADATA) {
+            return;
+        }
+        ManifestEntry before = unlessFolder(change.before());
+        ManifestEntry after = unlessFolder(change.after());
+        if (before != null && after != null) {
+            counts.setChanged(counts.getChanged() + 1);
+            counts.setEncrypted(
+                    counts.getEncrypted() + (looksEncrypted.test(change.path()) ? 1 : 0));
+        } else if (before != null) {
+            removed.add(before.contentId());
+        } else if (after != null) {
+            (looksEncrypted.test(change.path()) ? addedEncrypted : addedPlain)
+                    .add(after.contentId());
+        }
+    }
+
+    private static @Nullable ManifestEntry unlessFolder(@Nullable ManifestEntry entry) {
+        return entry == null || entry.type() == ManifestEntry.Type.DIRECTORY ? null : entry;
+    }
+
+    @Override
+    public void damaged(byte[] path, String why) {
+        counts.setPartial(true);
+    }
+
+    private ChangeCounts result() {
+        long[] gone = removed.build().sorted().toArray();
+        BitSet renamed = new BitSet();
+        long encrypted = countUnmatched(addedEncrypted, gone, renamed);
+        long plain = countUnmatched(addedPlain, gone, renamed);
+        int deleted = gone.length - renamed.cardinality();
+        return counts.setAdded(plain + encrypted)
+                .setRenamed(renamed.cardinality())
+                .setDeleted(deleted)
+                // New encrypted files are harmless unless others have vanished.
+                .setEncrypted(counts.getEncrypted() + Math.min(encrypted, deleted))
+                .build();
+    }
+
+    /** Pairs added ids with equal ones of the sorted {@code gone}, and notes those in {@code matched}. */
+    private static long countUnmatched(LongStream.Builder added, long[] gone, BitSet matched) {
+        long unmatched = 0;
+        int next = 0;
+        for (long id : added.build().sorted().toArray()) {
+            while (next < gone.length && (gone[next] < id || matched.get(next))) {
+                next++;
+            }
+            if (next < gone.length && gone[next] == id) {
+                matched.set(next);
+            } else {
+                unmatched++;
+            }
+        }
+        return unmatched;
+    }
+}
