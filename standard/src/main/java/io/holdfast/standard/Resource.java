@@ -94,7 +94,7 @@ public record Resource(
         PORTAL,
         /** What a data owner has said of a restore test, signed. */
         VERDICT,
-        /** What is kept for the portal about a person or a client: settings, a hand-over, a message. */
+        /** What is kept about a person or a client: settings, a hand-over, a message, marks on backups. */
         OWNER_NOTE,
         /** The packages of a method, and which version each client is to have; signed. */
         METHOD,

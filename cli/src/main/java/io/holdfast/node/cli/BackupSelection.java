@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
@@ -78,6 +79,30 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
         }
         PieceView piece = id.isPresent() ? withId(cluster, id.get()) : beginningWith(cluster, text);
         return named(piece, text, at);
+    }
+
+    /** As {@link #find}, among the client's backups that are neither suspect nor bad. */
+    static BackupSelection lastClean(ClusterClient cluster, String text, @Nullable String at) {
+        BackupSelection any = find(cluster, text, at);
+        if (!any.isNamedByClient(text)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--last-clean selects one of a client's backups, but "
+                            + text
+                            + " is already a specific backup.",
+                    "Omit it, or name CLIENT:/PATH.");
+        }
+        String[] parts = text.split(":", 2);
+        Stream<PieceView> clean =
+                backupsOf(cluster, any.piece().client())
+                        .filter(backup -> BackupMark.warningOf(backup).isEmpty());
+        return newest(
+                parts[0],
+                "clean backup",
+                clean,
+                parts.length > 1 ? parts[1] : "",
+                at,
+                cluster::note);
     }
 
     /** All of a backup that {@code text} names by its id. */
@@ -218,6 +243,17 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
             String path,
             @Nullable String at,
             Consumer<String> note) {
+        return newest(name, "backup", backups, path, at, note);
+    }
+
+    /** @param wanted what the client lacks if none is found */
+    private static BackupSelection newest(
+            String name,
+            String wanted,
+            Stream<PieceView> backups,
+            String path,
+            @Nullable String at,
+            Consumer<String> note) {
         if (!path.isEmpty() && !path.startsWith("/") && !Source.isNamed(path)) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -244,7 +280,8 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                                 ExitCode.FAILED,
                                 "Client "
                                         + name
-                                        + " has no backup"
+                                        + " has no "
+                                        + wanted
                                         + (path.isEmpty() ? "" : " of " + path)
                                         + (at == null
                                                 ? ""
@@ -327,6 +364,14 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                         + ", id "
                         + piece.piece()
                         + ".");
+        BackupMark.warningOf(piece)
+                .ifPresent(mark ->
+                        output.note(
+                                "That backup is "
+                                        + mark.word()
+                                        + ": its files may be encrypted. To restore the last clean one: holdfast restore "
+                                        + piece.clientName()
+                                        + " --last-clean --target DIR"));
         passedOver.ifPresent(newer ->
                 output.note(
                         "The newer backup of "

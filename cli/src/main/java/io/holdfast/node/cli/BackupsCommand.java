@@ -1,5 +1,7 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.ClientResource;
@@ -115,6 +117,8 @@ final class BackupsCommand extends ApiCommand {
                         "EXPIRES",
                         ">SIZE",
                         ">FILES",
+                        ">NEW DATA",
+                        "CHANGED FILES",
                         "SAFETY",
                         "CATALOG",
                         "WHAT");
@@ -129,7 +133,10 @@ final class BackupsCommand extends ApiCommand {
                             : piece.byPolicy() ? "by its policy" : "never",
                     CliFormat.bytes(piece.sizeBytes()),
                     files(piece),
+                    piece.storedBytes().map(CliFormat::bytes).orElse("-"),
+                    FileChanges.of(piece.optional()).map(FileChanges::words).orElse("-"),
                     JobCommandSupport.protection(piece.protection())
+                            + BackupMark.warningOf(piece).map(mark -> " " + mark).orElse("")
                             + (piece.state().equals("NORMAL") ? "" : " " + piece.state())
                             + (piece.keptAt().size() == 1
                                     ? ", only at " + piece.keptAt().getFirst()

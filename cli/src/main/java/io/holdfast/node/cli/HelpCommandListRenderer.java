@@ -13,7 +13,7 @@ final class HelpCommandListRenderer {
             Common commands: init status client backup backups jobs find ls restore failover
             Backups: versions diff cat extract mount downloads import history verify \
             job group schedule method
-            Retention: policy retention expire hold undelete gc
+            Retention: policy retention expire hold mark undelete gc
             Disaster recovery: drill rehearse switchover auto-failover ack-policy replication \
             loss-ledger reconcile recover verify-mbr readmit contact
             Cluster and storage: site node storage device catalog alert export apply upgrade

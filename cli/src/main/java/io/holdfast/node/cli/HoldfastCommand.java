@@ -117,6 +117,7 @@ public final class HoldfastCommand implements Runnable {
                     ResourceCommandFactory.Policies.class,
                     ExpireCommand.class,
                     HoldCommand.class,
+                    MarkCommand.class,
                     UndeleteCommand.class,
                     ApprovalCommand.class,
                     GcCommand.class,

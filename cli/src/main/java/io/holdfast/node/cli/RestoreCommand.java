@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -51,6 +52,12 @@ final class RestoreCommand extends ApiCommand {
                     "With CLIENT:/PATH: as it was then. yesterday, 2026-12-19, '2026-12-19 14:30',"
                             + " 3h or 2d ago.")
     private @Nullable String at;
+
+    @Option(
+            names = "--last-clean",
+            description =
+                    "After ransomware: use the client's newest backup that is neither suspect nor bad.")
+    private boolean lastClean;
 
     @Option(
             names = "--until",
@@ -146,15 +153,18 @@ final class RestoreCommand extends ApiCommand {
                     "--at and --until cannot be combined.",
                     "Use --at to select a backup, or --until for a point in time between two.");
         }
+        if (until != null && lastClean) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--last-clean and --until cannot be combined.",
+                    "Give --until a time before the attack.");
+        }
         Instant moment =
                 until == null
                         ? null
                         : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
                                 .truncatedTo(ChronoUnit.SECONDS);
-        BackupSelection choice =
-                moment == null
-                        ? BackupSelection.find(cluster, what, at)
-                        : PitrBackupSelector.find(cluster, what, moment);
+        BackupSelection choice = select(cluster, moment);
         String into = target(choice, moment);
         UUID piece = choice.piece().piece();
         String client = to == null ? choice.piece().client().toString() : to;
@@ -162,7 +172,11 @@ final class RestoreCommand extends ApiCommand {
                 Source.isNamed(into) && choice.named().isPresent() && include.isEmpty()
                         ? List.of()
                         : choice.within(include);
-        if (at != null || what.contains(":") || choice.passedOver().isPresent()) {
+        if (at != null
+                || what.contains(":")
+                || lastClean
+                || choice.passedOver().isPresent()
+                || BackupMark.warningOf(choice.piece()).isPresent()) {
             choice.tell(output);
         }
         if (at == null && until == null && choice.isNamedByClient(what)) {
@@ -195,6 +209,15 @@ final class RestoreCommand extends ApiCommand {
         }
         output.result(job, JobCommandSupport.show(job));
         return JobCommandSupport.exitCode(job);
+    }
+
+    private BackupSelection select(ClusterClient cluster, @Nullable Instant moment) {
+        if (moment != null) {
+            return PitrBackupSelector.find(cluster, what, moment);
+        }
+        return lastClean
+                ? BackupSelection.lastClean(cluster, what, at)
+                : BackupSelection.find(cluster, what, at);
     }
 
     /** A folder, or a named source with the moment to which its logs are played. */

@@ -15,6 +15,7 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.LifetimeApi;
 import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
@@ -206,6 +207,7 @@ final class AccessRules {
                                         ? r.forClient(h.client())
                                         : r.forPiece(h.piece(), h.client()))
                                 .hold(h));
+        scoped(HOLD, "mark", LifetimeApi.Marking.class, (r, a) -> r.forPiece(a.piece()).mark(a));
         scoped(
                 HOLD,
                 "release",

@@ -68,6 +68,7 @@ final class AuditDescriptions {
                     Map.entry("verify", "verify stores"),
                     Map.entry("expire", "expire pieces"),
                     Map.entry("hold", "add hold"),
+                    Map.entry("mark", "mark backup"),
                     Map.entry("release", "release hold"),
                     Map.entry("revoke", "revoke certificates"),
                     Map.entry("change", "change resources"));

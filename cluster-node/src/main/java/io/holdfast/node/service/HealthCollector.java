@@ -14,6 +14,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.StoreReplicationService;
 import io.holdfast.node.view.BackupFreshnessCache;
+import io.holdfast.node.view.BackupMarkHealthChecks;
 import io.holdfast.node.view.GroupRestoreHealthChecks;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.node.view.HealthChecks.Fact;
@@ -129,6 +130,7 @@ public final class HealthCollector {
         StateQueries lookup = StateQueries.in(state);
         facts.addAll(BackupFreshnessCache.of(lookup, clock.instant()));
         facts.addAll(GroupRestoreHealthChecks.facts(state, now));
+        facts.addAll(BackupMarkHealthChecks.facts(lookup));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> devices(lookup));
         raised.forEach(a ->
                 facts.add(

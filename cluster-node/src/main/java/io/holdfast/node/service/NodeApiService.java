@@ -623,6 +623,14 @@ public final class NodeApiService implements CoreApi {
     }
 
     @Override
+    public Saved<Marking> mark(Marking request) {
+        return router.save(
+                "the mark",
+                leader -> leader.mark(request),
+                () -> new BackupMarkService(log, pieces).mark(request));
+    }
+
+    @Override
     public GcView gc() {
         return router.write(NodeApi::gc, gc::view);
     }

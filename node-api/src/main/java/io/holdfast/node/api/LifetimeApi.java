@@ -1,6 +1,8 @@
 package io.holdfast.node.api;
 
 import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** The part of {@link NodeApi} for retention and garbage collection. */
 public interface LifetimeApi {
@@ -35,6 +37,22 @@ public interface LifetimeApi {
     /** Releases a legal hold, after a delay in which this can be undone. Returns the hold. */
     @Route("POST /holds/release")
     Saved<HoldView> release(Requests.Release request);
+
+    /** Marks a backup good or bad. The mark also applies to the client's later backups, up to the next mark. */
+    @Route("POST /marks")
+    default Saved<Marking> mark(Marking request) {
+        throw new ApiException(
+                ApiException.Kind.NOT_FOUND, "This node does not mark backups", "Ask another node");
+    }
+
+    /**
+     * An operator's judgement of a backup.
+     *
+     * @param piece the backup's id
+     * @param mark {@code good} or {@code bad}
+     * @param reason for the audit log
+     */
+    record Marking(UUID piece, String mark, @Nullable String reason) {}
 
     /** Returns the status and recent runs of garbage collection. Queries every store. */
     @Route("GET /gc")

@@ -1,8 +1,10 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Source;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param keptAt the sites where it has not expired, {@code local} and {@code dr}; one alone when the policy lets
  *     that one keep longer, none when it is EXPIRED
  * @param optional the vendor's fields: {@code job}, {@code epoch}, {@code root}, {@code files}, {@code sources}, {@code
- *     lacks}, ...
+ *     lacks}, {@code stored}, {@code changes}, ...; and {@code mark} if it is {@code suspect}, {@code bad} or {@code good}
  */
 public record PieceView(
         UUID piece,
@@ -81,5 +83,12 @@ public record PieceView(
     /** Whether it was expired manually, for example as compromised, and that can still be undone. */
     public boolean ending() {
         return state.equals("ENDING");
+    }
+
+    /** The bytes that it sent, after deduplication and compression; empty when its row does not say. */
+    public Optional<Long> storedBytes() {
+        return Optional.ofNullable(optional.get(CatalogRecord.STORED))
+                .filter(text -> text.matches("[0-9]{1,18}"))
+                .map(Long::valueOf);
     }
 }

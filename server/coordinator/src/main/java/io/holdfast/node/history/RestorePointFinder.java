@@ -1,5 +1,6 @@
 package io.holdfast.node.history;
 
+import com.google.common.collect.Streams;
 import io.holdfast.catalog.proto.v1.ClientPieces;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.Moment;
@@ -7,6 +8,7 @@ import io.holdfast.node.jobs.RtoCompliance;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.node.view.BackupFreshnessCache;
+import io.holdfast.node.view.BackupMarkHealthChecks;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
@@ -83,7 +85,11 @@ final class RestorePointFinder {
         restorable = BackupFreshness.restorable(state, now);
         restores = RtoCompliance.measurements(record);
         for (HealthChecks.Fact fact :
-                Stream.concat(heard, BackupFreshnessCache.of(record, now).stream()).toList()) {
+                Streams.concat(
+                                heard,
+                                BackupFreshnessCache.of(record, now).stream(),
+                                BackupMarkHealthChecks.facts(record).stream())
+                        .toList()) {
             HealthChecks.of(List.of(fact), now.toEpochMilli() * 1000)
                     .forEach(need -> troubles.putIfAbsent(need.subject(), need.what()));
         }

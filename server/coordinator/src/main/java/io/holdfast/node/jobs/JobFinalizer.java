@@ -9,6 +9,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -136,6 +137,17 @@ final class JobFinalizer {
                 acknowledge(job);
                 return;
             }
+            // Before the job's end, so that a protected backup's mark is protected too.
+            Outcome judged =
+                    new SuspectBackupMarker(log, peers)
+                            .check(row.record(), counted)
+                            .map(reason ->
+                                    noted(
+                                            outcome,
+                                            "Possible ransomware: "
+                                                    + reason
+                                                    + "; see: holdfast status"))
+                            .orElse(outcome);
             commit(
                     new StateCommand.JobEnded(
                             job.id(),
@@ -143,7 +155,7 @@ final class JobFinalizer {
                             Optional.of(row.record()),
                             Optional.of(header),
                             counted,
-                            outcome.getMessage(),
+                            judged.getMessage(),
                             Optional.of(new StorePosition(piece.store(), piece.position()))));
         }
         acknowledge(job);
@@ -346,6 +358,9 @@ final class JobFinalizer {
             Optional.ofNullable(piece.header().record().optional().get(TagRule.FIELD))
                     .ifPresent(tag -> more.put(TagRule.FIELD, tag));
             more.put("warnings", Long.toString(outcome.getWarnings()));
+            more.put(CatalogRecord.STORED, Long.toString(outcome.getTotals().getBytesStored()));
+            SuspectBackupMarker.changesOf(outcome)
+                    .ifPresent(changes -> more.put(FileChanges.FIELD, changes.text()));
             more.putAll(kept(job, MissingSourceDetector.fields(shrunk, outcome)));
             if (!outcome.getMethods().isEmpty()) {
                 more.put(CatalogRecord.METHODS, outcome.getMethods());

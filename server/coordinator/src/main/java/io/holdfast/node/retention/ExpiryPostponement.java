@@ -3,16 +3,18 @@ package io.holdfast.node.retention;
 import com.google.common.primitives.Longs;
 import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.standard.CatalogRecord;
 import java.time.Duration;
 
-/** Postpones an expiry under a lock, after an import, or after a recent change of the policy. Pure. */
+/** Postpones an expiry under a lock, during a ransomware alert, after an import, or after a recent change of the policy. Pure. */
 final class ExpiryPostponement {
     private ExpiryPostponement() {}
 
     /** @param changed when the policy was changed, which takes effect after {@code delay}; 0 for never */
     static SiteRetentionPlan.Verdict apply(
             CatalogRecord record,
+            BackupMarks marks,
             SiteRetentionPlan.Verdict verdict,
             long changed,
             Duration delay,
@@ -21,6 +23,12 @@ final class ExpiryPostponement {
         long settled = changed == 0 ? 0 : changed + delay.toMillis() * 1_000;
         if (now < locked) {
             return verdict.waits("locked until " + Moment.of(locked), "locked");
+        }
+        if (marks.open().stream()
+                .anyMatch(open -> record.backupTimeMicros() <= open.timeMicros())) {
+            return verdict.waits(
+                    "its client has a suspect backup, or only bad ones since; see: holdfast status",
+                    "possible ransomware");
         }
         Long kept = Longs.tryParse(record.optional().getOrDefault(CatalogRecord.KEEP_UNTIL, ""));
         if (kept != null && now < kept) {

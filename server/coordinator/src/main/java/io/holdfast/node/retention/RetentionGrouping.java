@@ -2,6 +2,7 @@ package io.holdfast.node.retention;
 
 import io.holdfast.chunk.gc.RetentionPlan.Counting;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.BackupRules;
@@ -22,7 +23,10 @@ import java.util.UUID;
  * backup fully covers. Otherwise the last backups before a source was added would stay for ever. Not thread-safe.
  */
 final class RetentionGrouping {
+    private static final String UNCLEAN = "\nsuspect or bad";
+
     private final StateQueries lookup;
+    private final Map<UUID, BackupMarks> marks = new HashMap<>();
 
     /** For each client, the sources of each series of its regular backups. */
     private final Map<UUID, Map<String, List<String>>> lists = new HashMap<>();
@@ -37,11 +41,24 @@ final class RetentionGrouping {
         }
     }
 
+    BackupMarks marksOf(CatalogRecord backup) {
+        return marks.computeIfAbsent(backup.client(), id -> BackupMarks.of(lookup.state(), id));
+    }
+
+    /** Suspect and bad backups have a series of their own, so that they displace no clean one. */
+    String series(CatalogRecord backup) {
+        return RetentionService.series(backup) + (isClean(backup) ? "" : UNCLEAN);
+    }
+
+    private boolean isClean(CatalogRecord backup) {
+        return marksOf(backup).isCleanAt(backup.backupTimeMicros());
+    }
+
     Counting of(CatalogRecord backup) {
         Optional<StateQueries.Client> client = lookup.client(backup.client());
         Map<String, List<String>> others = lists.getOrDefault(backup.client(), Map.of());
         Set<String> held = new HashSet<>();
-        if (client.isPresent() && others.size() > 1 && isRegular(backup)) {
+        if (client.isPresent() && others.size() > 1 && isRegular(backup) && isClean(backup)) {
             BackupRules rules = client.get().view().rules();
             List<String> own = sources(backup);
             others.forEach((series, sources) -> {
@@ -50,6 +67,11 @@ final class RetentionGrouping {
                 }
             });
             held.remove(RetentionService.series(backup));
+        }
+        if (isClean(backup) && !marksOf(backup).entries().isEmpty()) {
+            // Otherwise the last bad backups would stay for ever.
+            List.copyOf(held).forEach(series -> held.add(series + UNCLEAN));
+            held.add(RetentionService.series(backup) + UNCLEAN);
         }
         return new Counting(client.flatMap(this::zone), held);
     }

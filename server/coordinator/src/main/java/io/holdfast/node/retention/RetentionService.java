@@ -164,7 +164,7 @@ public final class RetentionService {
             pieces.add(
                     new SiteRetentionPlan.Piece(
                             record.piece(),
-                            series(record),
+                            counting.series(record),
                             record.backupTimeMicros(),
                             keeping.local(),
                             keeping.dr(),
@@ -201,7 +201,12 @@ public final class RetentionService {
                             PostRecoveryExpiryPause.waiting(lookup.state(), delay, nowMicros, v)
                                     .orElseGet(() ->
                                             ExpiryPostponement.apply(
-                                                    row.record(), v, since, delay, nowMicros)));
+                                                    row.record(),
+                                                    counting.marksOf(row.record()),
+                                                    v,
+                                                    since,
+                                                    delay,
+                                                    nowMicros)));
                 })
                 .toList();
     }

@@ -4,6 +4,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Level;
@@ -17,6 +18,7 @@ import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergentJob;
@@ -41,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -231,6 +234,12 @@ public final class ApiViewFactory {
                         || ending.isEmpty()
                                 && lookup.ruledMicros(record.client()) > record.backupTimeMicros();
         boolean atDr = shown && !isLetGoByDr(lookup.state(), record.piece());
+        Map<String, String> optional = new TreeMap<>(record.optional());
+        // A rebuilt row has whatever fields an agent wrote into the header.
+        optional.remove(BackupMark.FIELD);
+        BackupMarks.of(lookup.state(), record.client())
+                .markOf(record)
+                .ifPresent(mark -> optional.put(BackupMark.FIELD, mark.word()));
         return new PieceView(
                 record.piece(),
                 record.client(),
@@ -251,7 +260,7 @@ public final class ApiViewFactory {
                         .filter(site -> expiry.filter(e -> e.isAt(site)).isEmpty())
                         .map(Site::word)
                         .toList(),
-                record.optional());
+                optional);
     }
 
     /** Whether a piece that a catalog still lists has expired, or was lost with its storage. */

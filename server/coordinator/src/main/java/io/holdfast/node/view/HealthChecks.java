@@ -7,6 +7,7 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -313,6 +314,9 @@ public final class HealthChecks {
         /** The last restore of a group, after which some device lacks its settings. */
         record GroupIncomplete(GroupRestore job, long endedMicros) implements Fact {}
 
+        /** A client's backup is suspect, or bad without a good one after it. */
+        record Marked(String client, BackupMarks.MarkedBackup backup) implements Fact {}
+
         /** A method that cannot be brought to some agents of a site, and what came of asking each. */
         record NotPushed(List<Check> checks) implements Fact {}
 
@@ -423,6 +427,7 @@ public final class HealthChecks {
                 case Fact.PendingApproval f -> needs.add(AccessHealthChecks.asked(f));
                 case Fact.OfOwners f -> needs.add(OwnerHealthChecks.of(f, nowMicros));
                 case Fact.Undeletable f -> kept(f, nowMicros).ifPresent(needs::add);
+                case Fact.Marked f -> needs.add(BackupMarkHealthChecks.marked(f));
                 case Fact.GroupIncomplete f -> needs.add(GroupRestoreHealthChecks.incomplete(f));
                 case Fact.NotPushed f -> needs.add(MethodHealthChecks.notPushed(f));
                 case Fact.Alarm f -> AlarmHealthChecks.of(f, nowMicros).ifPresent(needs::add);

@@ -5,6 +5,7 @@ import io.holdfast.node.api.ExpiryView;
 import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.HoldView;
+import io.holdfast.node.api.LifetimeApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
@@ -102,6 +103,17 @@ class RetentionController {
                         RestAuthFilter.caller(request).id(),
                         text(body.reason()));
         return ControllerSupport.as(request, () -> api.release(complete));
+    }
+
+    /** Marks a backup good or bad, with the client's later backups up to the next mark. */
+    @Post("/marks")
+    Saved<LifetimeApi.Marking> mark(HttpRequest<?> request, @Body LifetimeApi.Marking body) {
+        var complete =
+                new LifetimeApi.Marking(
+                        ControllerSupport.required("piece", body.piece()),
+                        ControllerSupport.required("mark", body.mark()),
+                        body.reason());
+        return ControllerSupport.as(request, () -> api.mark(complete));
     }
 
     /** Returns the status of garbage collection. */

@@ -1,0 +1,45 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.api.LifetimeApi.Marking;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.standard.Letters;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Writes an operator's mark on a backup, on the leader. Thread-safe. */
+record BackupMarkService(RaftClusterStateStore log, PieceService pieces) {
+    Marking mark(Marking request) {
+        BackupMark mark =
+                BackupMark.ofWord(Letters.lower(request.mark()))
+                        .filter(chosen -> chosen != BackupMark.SUSPECT)
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.USAGE,
+                                        "A backup cannot be marked '" + request.mark() + "'",
+                                        "Mark it good or bad"));
+        UUID id = request.piece();
+        boolean good = mark == BackupMark.GOOD;
+        log.submit(replacing(id, good).orElseGet(() -> adding(pieces.piece(id), good)).toCommand());
+        return new Marking(id, mark.word(), request.reason());
+    }
+
+    /** Needs no catalog: a suspect backup must be judged also after it has expired. */
+    private Optional<BackupMarks> replacing(UUID id, boolean good) {
+        return BackupMarks.all(log.state())
+                .flatMap(marks ->
+                        marks
+                                .on(id)
+                                .map(old -> marks.withJudgement(id, old.timeMicros(), good))
+                                .stream())
+                .findFirst();
+    }
+
+    private BackupMarks adding(PieceView backup, boolean good) {
+        return BackupMarks.of(log.state(), backup.client())
+                .withJudgement(backup.piece(), backup.backupTime().micros(), good);
+    }
+}

@@ -1,0 +1,62 @@
+package io.holdfast.node.api;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * How many files of a backup differ from the one before, as its agent has counted.
+ *
+ * @param encrypted changed files, and added ones in the place of deleted ones, that look encrypted
+ * @param partial whether the comparison ended early, so that there may be more
+ */
+public record FileChanges(
+        long added, long changed, long renamed, long deleted, long encrypted, boolean partial) {
+    /** The optional field of a catalog row that has the {@link #text}. */
+    public static final String FIELD = "changes";
+
+    private static final String FORMAT = "added=%d changed=%d renamed=%d deleted=%d encrypted=%d";
+    private static final Pattern TEXT =
+            Pattern.compile(FORMAT.replace("%d", "([0-9]{1,16})") + "( partial)?");
+
+    /** Those in a catalog row's optional fields; empty when the backup was not compared. */
+    public static Optional<FileChanges> of(Map<String, String> optional) {
+        return Optional.of(TEXT.matcher(optional.getOrDefault(FIELD, "")))
+                .filter(Matcher::lookingAt)
+                .map(text ->
+                        new FileChanges(
+                                Long.parseLong(text.group(1)),
+                                Long.parseLong(text.group(2)),
+                                Long.parseLong(text.group(3)),
+                                Long.parseLong(text.group(4)),
+                                Long.parseLong(text.group(5)),
+                                text.group(6) != null));
+    }
+
+    /** As a catalog row has it. */
+    public String text() {
+        return String.format(Locale.ROOT, FORMAT, added, changed, renamed, deleted, encrypted)
+                + (partial ? " partial" : "");
+    }
+
+    /** For display: {@code 3 added, 1,200 changed}. */
+    public String words() {
+        StringJoiner words =
+                new StringJoiner(", ", partial ? "at least " : "", "")
+                        .setEmptyValue(partial ? "unknown" : "none");
+        add(words, added, "added");
+        add(words, changed, "changed");
+        add(words, renamed, "renamed");
+        add(words, deleted, "deleted");
+        return words.toString();
+    }
+
+    private static void add(StringJoiner words, long count, String how) {
+        if (count > 0) {
+            words.add(String.format(Locale.ROOT, "%,d %s", count, how));
+        }
+    }
+}

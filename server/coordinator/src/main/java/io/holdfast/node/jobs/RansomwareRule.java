@@ -1,0 +1,77 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.FileChanges;
+import io.holdfast.replication.state.JobTotals;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/** Decides whether a backup's changes look like ransomware, given its client's history. Pure; docs/ransomware.md states the rule. */
+final class RansomwareRule {
+    private static final long MIN_FILES = 20;
+    private static final long MIN_PERCENT = 2;
+
+    /** So many encrypted files count even where the operating system's files make their share tiny. */
+    private static final long MANY_FILES = 500;
+
+    private static final long TIMES_USUAL = 3;
+
+    /** @param accepted whether an operator has marked that very backup good */
+    record CleanBackup(FileChanges changes, boolean accepted) {}
+
+    private RansomwareRule() {}
+
+    /** Why the backup is suspect; empty if it is not. More history never makes a backup suspect that is not without any. */
+    static Optional<String> reason(
+            FileChanges changes, JobTotals totals, List<CleanBackup> history) {
+        long before =
+                Math.max(replaced(changes), totals.files() - changes.added() + changes.deleted());
+        long least = Math.clamp(before * MIN_PERCENT / 100, MIN_FILES, MANY_FILES);
+        if (changes.encrypted() >= least && isUnusual(FileChanges::encrypted, changes, history)) {
+            return Optional.of(
+                    share(changes.encrypted(), before) + " were replaced by what looks encrypted");
+        }
+        // Pictures and archives whose headers are spared do not look encrypted.
+        boolean incompressible =
+                totals.bytesNew() > totals.sourceBytes() / 4
+                        && totals.bytesStored() > totals.bytesNew() / 10 * 9;
+        if (incompressible
+                && replaced(changes) >= Math.max(MIN_FILES, before / 2)
+                && isUnusual(RansomwareRule::replaced, changes, history)) {
+            return Optional.of(
+                    share(replaced(changes), before)
+                            + " were replaced by data that does not compress");
+        }
+        return Optional.empty();
+    }
+
+    private static long replaced(FileChanges changes) {
+        return changes.changed() + changes.deleted();
+    }
+
+    /** Against the median and not the maximum, which an attack could raise night by night. */
+    private static boolean isUnusual(
+            ToLongFunction<FileChanges> count, FileChanges changes, List<CleanBackup> history) {
+        long median =
+                history.stream()
+                        .map(CleanBackup::changes)
+                        .mapToLong(count)
+                        .sorted()
+                        .skip(Math.max(0, history.size() - 1) / 2)
+                        .findFirst()
+                        .orElse(0);
+        long accepted =
+                history.stream()
+                        .filter(CleanBackup::accepted)
+                        .map(CleanBackup::changes)
+                        .mapToLong(count)
+                        .max()
+                        .orElse(0);
+        return count.applyAsLong(changes) > Math.max(TIMES_USUAL * median, accepted + accepted / 2);
+    }
+
+    private static String share(long files, long all) {
+        return String.format(Locale.ROOT, "%,d of %,d files", files, all);
+    }
+}

@@ -1,0 +1,155 @@
+package io.holdfast.node.state;
+
+import io.holdfast.node.api.BackupMark;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Resource;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The marks on one client's backups. Encrypted files stay in later backups without changing again, so a mark applies up to the next
+ * one. They are kept in an {@code OWNER_NOTE}, because a node of 0.2 stops at a resource type that it does not know. Pure.
+ *
+ * @param entries oldest first
+ * @param version of the resource that they were read from
+ */
+public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, long version) {
+    private static final String NAME = "marks ";
+
+    /** Bounds what a compromised agent can add to the cluster state. */
+    private static final int MAX_SUSPECTS = 20;
+
+    /** @param reason why it is suspect; empty for an operator's mark, whose reason is in the audit log */
+    public record MarkedBackup(UUID piece, long timeMicros, BackupMark mark, String reason) {
+        private static MarkedBackup parse(Map.Entry<String, String> field) {
+            String[] words = field.getValue().split(" ", 3);
+            return new MarkedBackup(
+                    UUID.fromString(field.getKey()),
+                    Long.parseLong(words[0]),
+                    BackupMark.valueOf(words[1]),
+                    words.length > 2 ? words[2] : "");
+        }
+
+        private String text() {
+            return (timeMicros + " " + mark + " " + reason).strip();
+        }
+    }
+
+    public BackupMarks {
+        entries =
+                entries.stream()
+                        .sorted(Comparator.comparingLong(MarkedBackup::timeMicros))
+                        .toList();
+    }
+
+    public static BackupMarks of(ClusterState state, UUID client) {
+        return state.resource(Resource.Type.OWNER_NOTE, NAME + client)
+                .map(BackupMarks::parse)
+                .orElseGet(() -> new BackupMarks(client, List.of(), StateCommand.NEW));
+    }
+
+    /** Of each client that has any. */
+    public static Stream<BackupMarks> all(ClusterState state) {
+        return state.resources(Resource.Type.OWNER_NOTE, NAME).stream().map(BackupMarks::parse);
+    }
+
+    private static BackupMarks parse(VersionedResource note) {
+        return new BackupMarks(
+                UUID.fromString(note.resource().name().substring(NAME.length())),
+                note.resource().info().entrySet().stream().map(MarkedBackup::parse).toList(),
+                note.version());
+    }
+
+    /** Writes these marks, unless others were written since they were read. */
+    public StateCommand toCommand() {
+        String name = NAME + client;
+        Map<String, String> info =
+                entries.stream()
+                        .collect(
+                                Collectors.toMap(
+                                        entry -> entry.piece().toString(), MarkedBackup::text));
+        return new StateCommand.PutResource(
+                new Resource(
+                        UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)),
+                        "",
+                        "",
+                        name,
+                        Resource.Type.OWNER_NOTE,
+                        info,
+                        Optional.empty(),
+                        Map.of()),
+                version);
+    }
+
+    /** The mark on this very backup. */
+    public Optional<MarkedBackup> on(UUID piece) {
+        return entries.stream().filter(entry -> entry.piece().equals(piece)).findFirst();
+    }
+
+    /** Suspect or bad, by its own or an earlier mark; good only by its own. */
+    public Optional<BackupMark> markOf(CatalogRecord backup) {
+        return inEffectAt(backup.backupTimeMicros())
+                .filter(entry ->
+                        entry.mark() != BackupMark.GOOD || entry.piece().equals(backup.piece()))
+                .map(MarkedBackup::mark);
+    }
+
+    /** Whether a backup of this time is neither suspect nor bad. */
+    public boolean isCleanAt(long timeMicros) {
+        return inEffectAt(timeMicros).filter(entry -> entry.mark() != BackupMark.GOOD).isEmpty();
+    }
+
+    private Optional<MarkedBackup> inEffectAt(long timeMicros) {
+        return entries.reversed().stream()
+                .filter(entry -> entry.timeMicros() <= timeMicros)
+                .findFirst();
+    }
+
+    /** What waits for an operator, oldest first: each suspect backup, and a bad one that no other mark follows. */
+    public List<MarkedBackup> open() {
+        return entries.stream()
+                .filter(entry ->
+                        entry.mark() == BackupMark.SUSPECT
+                                || entry.mark() == BackupMark.BAD
+                                        && entry.equals(entries.getLast()))
+                .toList();
+    }
+
+    /** Unchanged where the backup has been judged, or counts as bad. */
+    public BackupMarks withSuspect(UUID piece, long timeMicros, String reason) {
+        if (on(piece).isPresent()
+                || open().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)
+                || inEffectAt(timeMicros)
+                        .filter(entry -> entry.mark() == BackupMark.BAD)
+                        .isPresent()) {
+            return this;
+        }
+        List<MarkedBackup> next = new ArrayList<>(entries);
+        next.add(new MarkedBackup(piece, timeMicros, BackupMark.SUSPECT, reason));
+        return new BackupMarks(client, next, version);
+    }
+
+    /** A bad mark also settles the suspect backups that follow it; a good one does not. */
+    public BackupMarks withJudgement(UUID piece, long timeMicros, boolean good) {
+        List<MarkedBackup> next = new ArrayList<>(entries);
+        on(piece).ifPresent(next::remove);
+        if (!good) {
+            entries.stream()
+                    .filter(entry -> entry.timeMicros() > timeMicros)
+                    .takeWhile(entry -> entry.mark() == BackupMark.SUSPECT)
+                    .forEach(next::remove);
+        }
+        next.add(new MarkedBackup(piece, timeMicros, good ? BackupMark.GOOD : BackupMark.BAD, ""));
+        return new BackupMarks(client, next, version);
+    }
+}

@@ -1,0 +1,74 @@
+package io.holdfast.node.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.api.FileChanges;
+import io.holdfast.node.jobs.RansomwareRule.CleanBackup;
+import io.holdfast.replication.state.JobTotals;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class RansomwareRuleTest {
+    private static FileChanges encrypted(long files) {
+        return new FileChanges(0, files, 0, 0, files, false);
+    }
+
+    private static CleanBackup night(long encrypted) {
+        return new CleanBackup(encrypted(encrypted), false);
+    }
+
+    private static boolean isSuspect(long encrypted, long files, CleanBackup... history) {
+        return RansomwareRule.reason(
+                        encrypted(encrypted),
+                        new JobTotals(files, 0, 1000, 0, 0, 0, 0),
+                        List.of(history))
+                .isPresent();
+    }
+
+    @Test
+    void theThresholdIsTwoPercentWithinBounds() {
+        Map.of(100, 20, 10_000, 200, 1_000_000, 500)
+                .forEach((files, least) -> {
+                    assertThat(isSuspect(least, files)).isTrue();
+                    assertThat(isSuspect(least - 1, files)).isFalse();
+                });
+    }
+
+    @Test
+    void whatAClientUsuallyDoesIsNotSuspect() {
+        assertThat(isSuspect(45, 1000, night(15), night(19), night(0))).isFalse();
+        assertThat(isSuspect(46, 1000, night(15), night(19), night(0))).isTrue();
+    }
+
+    @Test
+    void oneNightBelowTheThresholdDoesNotRaiseIt() {
+        assertThat(isSuspect(20, 1000, night(19), night(0))).isTrue();
+    }
+
+    @Test
+    void aFalseAlarmThatWasMarkedGoodIsNotRepeated() {
+        CleanBackup accepted = new CleanBackup(encrypted(100), true);
+        assertThat(isSuspect(150, 1000, accepted, night(0), night(0))).isFalse();
+        assertThat(isSuspect(151, 1000, accepted, night(0), night(0))).isTrue();
+    }
+
+    @Test
+    void mostFilesReplacedAreSuspectOnlyByNewDataThatDoesNotCompress() {
+        FileChanges most = new FileChanges(300, 300, 0, 300, 0, false);
+        assertThat(
+                        RansomwareRule.reason(
+                                most, new JobTotals(1000, 0, 1000, 0, 600, 590, 0), List.of()))
+                .contains("600 of 1,000 files were replaced by data that does not compress");
+        assertThat(
+                        RansomwareRule.reason(
+                                most, new JobTotals(1000, 0, 1000, 0, 600, 300, 0), List.of()))
+                .as("an upgrade")
+                .isEmpty();
+        assertThat(
+                        RansomwareRule.reason(
+                                most, new JobTotals(1000, 0, 1000, 0, 10, 10, 0), List.of()))
+                .as("a restore")
+                .isEmpty();
+    }
+}

@@ -1,0 +1,156 @@
+package io.holdfast.node.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.chunk.gc.SiteRetentionPlan;
+import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.OwnerPortalData;
+import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.view.BackupMarkHealthChecks;
+import io.holdfast.node.view.HealthChecks;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Marks on eight nightly backups, and what the policy "last 2" keeps of them. */
+class MarkedBackupsTest {
+    private final TestCluster cluster = TestCluster.create();
+    private final List<CatalogRecord> rows = new ArrayList<>();
+
+    @BeforeEach
+    void eightNights() {
+        for (int night = 1; night <= 8; night++) {
+            rows.add(cluster.complete(cluster.backup(TestCluster.CRIT, night)).row().orElseThrow());
+            cluster.pass(Duration.ofDays(1));
+        }
+    }
+
+    private BackupMarks marks() {
+        return BackupMarks.of(cluster.reread().state(), TestCluster.CRIT);
+    }
+
+    private void suspect(int index) {
+        cluster.apply(
+                marks().withSuspect(
+                                rows.get(index).piece(),
+                                rows.get(index).backupTimeMicros(),
+                                "some reason")
+                        .toCommand());
+    }
+
+    private void judge(int index, boolean good) {
+        cluster.apply(
+                marks().withJudgement(
+                                rows.get(index).piece(), rows.get(index).backupTimeMicros(), good)
+                        .toCommand());
+    }
+
+    /** The first letter of each backup's mark. */
+    private String shown() {
+        return String.join(
+                "",
+                rows.stream()
+                        .map(row ->
+                                marks().markOf(row)
+                                        .map(BackupMark::word)
+                                        .orElse("-")
+                                        .substring(0, 1))
+                        .toList());
+    }
+
+    private List<Integer> kept() {
+        RetentionGrouping grouping = new RetentionGrouping(cluster.lookup(), rows);
+        Retention policy = Retention.parse("last 2");
+        List<UUID> ids = rows.stream().map(CatalogRecord::piece).toList();
+        var pieces =
+                rows.stream()
+                        .map(row ->
+                                new SiteRetentionPlan.Piece(
+                                        row.piece(),
+                                        grouping.series(row),
+                                        row.backupTimeMicros(),
+                                        policy,
+                                        policy,
+                                        false,
+                                        false,
+                                        true,
+                                        true,
+                                        Set.of(),
+                                        grouping.of(row)))
+                        .toList();
+        return SiteRetentionPlan.of(pieces, cluster.now(), true, Site.LOCAL).verdicts().stream()
+                .map(verdict ->
+                        ExpiryPostponement.apply(
+                                rows.get(ids.indexOf(verdict.piece().id())),
+                                marks(),
+                                verdict,
+                                0,
+                                Duration.ZERO,
+                                cluster.now()))
+                .filter(verdict -> !verdict.keeps().isEmpty())
+                .map(verdict -> ids.indexOf(verdict.piece().id()))
+                .sorted()
+                .toList();
+    }
+
+    @Test
+    void nothingBeforeASuspectBackupExpiresUntilItIsMarkedGood() {
+        suspect(3);
+        assertThat(shown()).isEqualTo("---sssss");
+        assertThat(kept()).containsExactly(0, 1, 2, 3, 6, 7);
+        judge(3, true);
+        suspect(3); // a new leader ends the same job again
+        assertThat(shown()).isEqualTo("---g----");
+        assertThat(kept()).containsExactly(6, 7);
+        assertThat(BackupMarkHealthChecks.facts(cluster.lookup())).isEmpty();
+    }
+
+    @Test
+    void badBackupsDisplaceNoCleanOneAndExpireInTheEnd() {
+        suspect(3);
+        suspect(4);
+        judge(3, false);
+        suspect(5);
+        assertThat(shown()).isEqualTo("---bbbbb");
+        assertThat(kept()).containsExactly(0, 1, 2, 3, 6, 7);
+        judge(7, true);
+        assertThat(kept()).containsExactly(2, 6, 7);
+        judge(6, true);
+        assertThat(kept()).containsExactly(6, 7);
+    }
+
+    @Test
+    void aFalseAlarmDoesNotHideALaterAttack() {
+        suspect(2);
+        suspect(5);
+        judge(2, true);
+        assertThat(shown()).isEqualTo("--g--sss");
+        assertThat(HealthChecks.of(BackupMarkHealthChecks.facts(cluster.lookup()), cluster.now()))
+                .singleElement()
+                .satisfies(need ->
+                        assertThat(need.next()).isEqualTo("holdfast mark " + rows.get(5).piece()));
+    }
+
+    @Test
+    void anAgentCannotGrowTheMarksWithoutBound() {
+        BackupMarks marks = marks();
+        for (int i = 0; i < 100; i++) {
+            marks = marks.withSuspect(new UUID(7, i), i, "again");
+        }
+        assertThat(marks.entries()).hasSize(20);
+    }
+
+    @Test
+    void marksStayAsLongAsTheirClient() {
+        suspect(0);
+        assertThat(OwnerPortalData.stale(cluster.state())).isEmpty();
+    }
+}
