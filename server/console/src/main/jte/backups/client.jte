@@ -27,7 +27,9 @@
 </div>
 <div id="standing" data-live>
   <p class="sentence gap2">@for(int i = 0; i < sentence.size(); i++)@if(i % 2 == 1)<b>${sentence.get(i)}</b>@else${sentence.get(i)}@endif@endfor</p>
-  @if(client.trouble() != null)
+  !{var alert = model.ransomwareAlert(visit.status()).orElse(null);}
+  @if(alert != null)@template.backups.marked(visit, model.resource(), alert)@endif
+  @if(client.trouble() != null && (alert == null || !alert.what().equals(client.trouble())))
     <div class="notice bad gap2">@template.kit.i("cross")<div>${ActionItem.plain(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
   @endif
   @template.backups.unknown(model.history())
@@ -54,11 +56,14 @@
         <thead><tr><th>Backed up</th><th class="p3">Kind</th><th class="num p2">Size</th><th>Where</th><th class="p2">Kept until</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
         @for(var point : points.subList(0, Math.min(points.size(), model.shown())))
-          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.brief(String.join(", ", point.lacks()))}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif</td>
+          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.brief(String.join(", ", point.lacks()))}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif
+              @if(BackupMark.warningOf(point).isPresent())<small class="bad">${BackupMark.warningOf(point).get().word()}</small>@endif
+              <small class="soft">${model.changes(point)}</small></td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>
             <td>@template.kit.badge(RestorePointChoices.isGone(point) ? "bad" : model.isAtBoth(point) ? "good" : "warn", model.where(point))</td>
             <td class="p2">${model.keptUntil(point)}</td>
-            <td class="num">@if(restores && !RestorePointChoices.isGone(point))<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif</td></tr>
+            <td class="num">@if(restores && !RestorePointChoices.isGone(point))<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif
+              @if(visit.rights().may(Permission.HOLD, model.resource()))<small><a href="${PageLinks.to("/do/mark", "0", point.piece(), "back", here)}">Mark<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a></small>@endif</td></tr>
         @endfor
         </tbody>
       </table>

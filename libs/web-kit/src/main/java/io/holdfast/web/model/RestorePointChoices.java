@@ -1,5 +1,6 @@
 package io.holdfast.web.model;
 
+import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.web.page.PageFormat;
@@ -30,7 +31,8 @@ public final class RestorePointChoices {
         return PageFormat.exact(backup.backupTime())
                 + ", "
                 + Sizes.of(backup.sizeBytes())
-                + (isWhole(backup) ? "" : ", incomplete");
+                + (isWhole(backup) ? "" : ", incomplete")
+                + BackupMark.warningOf(backup).map(mark -> ", " + mark.word()).orElse("");
     }
 
     /** Whether it is still listed, and cannot be restored. */

@@ -3,6 +3,7 @@ package io.holdfast.node.console.backups;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.HoldView;
@@ -13,6 +14,8 @@ import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
@@ -24,6 +27,7 @@ import io.holdfast.web.page.PageLinks;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -151,6 +155,23 @@ public record ClientPage(
         return isAtBoth(point)
                 ? "both sites"
                 : point.keptAt().size() == 1 ? "only at " + point.keptAt().getFirst() : "one site";
+    }
+
+    /** What the status says of its suspect or bad backups. */
+    public Optional<StatusView.Need> ransomwareAlert(StatusView status) {
+        return status.needs().stream()
+                .filter(need ->
+                        need.kind().matches("suspect-backup|bad-backup")
+                                && need.subject().equals("client " + resource.name()))
+                .findFirst();
+    }
+
+    /** A point's new data and changed files, as far as they are known. */
+    public String changes(PieceView point) {
+        return point.storedBytes().map(bytes -> Sizes.of(bytes) + " new").orElse("")
+                + FileChanges.of(point.optional())
+                        .map(changes -> "; changes: " + changes.words())
+                        .orElse("");
     }
 
     /** How long a point is kept. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.console.restore;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
@@ -14,6 +15,7 @@ import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.model.RestoreSelection;
 import io.holdfast.web.page.DownloadResponse;
+import io.holdfast.web.page.PageFormat;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -61,6 +63,29 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                                         + client
                                         + (day.isEmpty() ? "." : " until " + day + "."),
                                 "See its page under Clients for its backup status."));
+    }
+
+    /** The client's newest backup that is neither suspect nor bad. */
+    PieceView lastClean() {
+        String client = visit.field("client").strip();
+        var listed =
+                visit.api()
+                        .listPieces(
+                                new Requests.PieceFilter(
+                                        client, Requests.PieceFilter.MOST, true, null));
+        return RestorePointChoices.best(
+                        backups(listed).stream()
+                                .filter(backup -> BackupMark.warningOf(backup).isEmpty())
+                                .toList())
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "None of the newest "
+                                        + PageFormat.count(listed.pieces().size(), "backup")
+                                        + " of "
+                                        + client
+                                        + " is clean.",
+                                "Choose one on its page under Clients."));
     }
 
     private static long endOf(String day) {

@@ -20,6 +20,7 @@ import io.micronaut.http.annotation.Post;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +92,12 @@ class RestorePageController {
     HttpResponse<?> download(ConsoleRequest visit) {
         var _ = RestorableClients.of(visit);
         return DownloadResponse.of(visit.api(), id(visit, "piece"), visit.field("path"));
+    }
+
+    @Get("/restore/last-clean")
+    HttpResponse<?> lastClean(ConsoleRequest visit) {
+        PieceView clean = new BackupBrowser(visit, RestorableClients.of(visit), grants).lastClean();
+        return visit.go(new RestoreSelection(clean, clean.root(), List.of()).whereLink());
     }
 
     @Get("/restore/where")
