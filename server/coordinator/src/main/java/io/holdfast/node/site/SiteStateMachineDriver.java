@@ -343,6 +343,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             } catch (InterruptedException e) {
                 return;
             }
+            // Read before the new state is visible: a command that begins later is not this step's.
+            RunningSiteSwitch command = operations.current();
             SiteState before = state;
             SiteStepResult decision;
             try {
@@ -364,18 +366,19 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             }
             for (SiteEffect effect : decision.effects()) {
                 try {
-                    perform(effect);
+                    perform(effect, command);
                 } catch (IOException | StaleEpochException | RuntimeException e) {
                     LOG.error("Effect {} failed", effect, e);
                     problem = effect.getClass().getSimpleName() + ": " + e.getMessage();
-                    operations.failed(effect, e);
+                    operations.failed(command, effect, e);
                 }
             }
-            operations.advanced(before, state, event);
+            operations.advanced(command, before, state, event);
         }
     }
 
-    private void perform(SiteEffect effect) throws IOException, StaleEpochException {
+    private void perform(SiteEffect effect, @Nullable RunningSiteSwitch command)
+            throws IOException, StaleEpochException {
         LOG.debug("perform {}", effect);
         switch (effect) {
             case SiteEffect.PersistPromise(Epoch epoch, String candidate) -> {
@@ -481,7 +484,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                                     post(new SiteEvent.CaughtUp());
                                 }
                             });
-            case SiteEffect.Refuse(String reason) -> operations.refused(reason);
+            case SiteEffect.Refuse(String reason) -> operations.refused(command, reason);
             case SiteEffect.Ignore ignored -> LOG.debug("Ignored: {}", ignored.reason());
             case SiteEffect.ChangeEpoch(
                             Epoch epoch,
@@ -542,7 +545,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                         post(step.done() ? done : new SiteEvent.BarrierTimeout());
                     } catch (RuntimeException e) {
                         LOG.warn("The switchover to {} is given up", epoch, e);
-                        operations.failed(what, e);
+                        operations.failed(operations.current(), what, e);
                         post(new SiteEvent.BarrierTimeout());
                     }
                 });
@@ -565,7 +568,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 }
                 LOG.error("Site {}: {} failed", config.site().word(), what, e);
                 problem = what + ": " + e.getMessage();
-                operations.failed(what, e);
+                operations.failed(operations.current(), what, e);
             }
         };
     }

@@ -322,12 +322,11 @@ public final class SiteSwitchService {
         }
     }
 
-    private synchronized @Nullable RunningSiteSwitch current() {
+    synchronized @Nullable RunningSiteSwitch current() {
         return running;
     }
 
-    void refused(String reason) {
-        RunningSiteSwitch now = current();
+    void refused(@Nullable RunningSiteSwitch now, String reason) {
         if (now != null && !now.done.isDone()) {
             // A switchover is refused while the other site lacks too much.
             boolean lags =
@@ -336,8 +335,7 @@ public final class SiteSwitchService {
         }
     }
 
-    void failed(Object what, Throwable why) {
-        RunningSiteSwitch now = current();
+    void failed(@Nullable RunningSiteSwitch now, Object what, Throwable why) {
         boolean own =
                 !(what instanceof SiteEffect.CommitReplication)
                         && !what.toString().startsWith("promise of ")
@@ -349,9 +347,9 @@ public final class SiteSwitchService {
         }
     }
 
-    /** After each step of the machine. */
-    void advanced(SiteState before, SiteState after, SiteEvent event) {
-        RunningSiteSwitch now = current();
+    /** After each step of the machine, with the command that was running when the step began. */
+    void advanced(
+            @Nullable RunningSiteSwitch now, SiteState before, SiteState after, SiteEvent event) {
         if (now == null || now.done.isDone() || before.role() == after.role()) {
             return;
         }

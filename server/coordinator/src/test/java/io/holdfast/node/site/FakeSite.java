@@ -77,6 +77,7 @@ public final class FakeSite
     volatile BooleanSupplier level = () -> true;
     volatile boolean lagBounded = true;
     volatile Consumer<JobRecord> checkpoint = _ -> {};
+    volatile Runnable onForbid = () -> {};
     volatile boolean witnessLost;
     volatile Optional<IOException> noLineage = Optional.empty();
 
@@ -368,6 +369,7 @@ public final class FakeSite
     @Override
     public void forbid() {
         did.add("forbid");
+        onForbid.run();
     }
 
     @Override

@@ -238,6 +238,25 @@ class SiteStateMachineDriverTest {
         assertThat(local.controller.failover(failover(true)).epoch()).isEqualTo("3.local");
     }
 
+    /** A new role is visible before its step's effects are done, so a command can begin in between. */
+    @Test
+    void aCommandIsNotEndedByAStepThatBeganBeforeIt() throws Exception {
+        FakeSite local = inSync();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        local.onForbid = released::join;
+        local.isSilent("d1");
+        local.controller.post(new SiteEvent.HigherEpochSeen("d1", TAKEN));
+        local.awaitRole(SiteRole.FENCED);
+        Requests.Failover forced = failover(true);
+        CompletableFuture<FailoverView> done =
+                CompletableFuture.supplyAsync(() -> local.controller.failover(forced));
+        FakeSite.eventually(
+                "the failover has begun",
+                () -> local.controller.move(forced.operation()).isPresent());
+        released.complete(null);
+        assertThat(done.get(30, TimeUnit.SECONDS).epoch()).isEqualTo("3.local");
+    }
+
     /** Otherwise it would drain for ever: neither ended, nor taken back, nor begun again. */
     @Test
     void aPlannedMoveThatCannotBePreparedIsGivenUp() throws Exception {
