@@ -28,6 +28,7 @@
     <module>libs/cluster-config</module>
     <module>libs/web-kit</module>
     <module>server/coordinator</module>
+    <module>server/alerts</module>
     <module>owner-portal</module>
     <module>server/rest-api</module>
     <module>server/sign-in</module>
@@ -159,6 +160,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>alerts</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>owner-portal</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId><version>${project.version}</version></dependency>
