@@ -16,7 +16,7 @@ import java.util.UUID;
  * <tr><td>{@code retention}</td><td>in the words of {@link Retention}</td><td>required</td></tr>
  * <tr><td>{@code retentionDr}</td><td>the same, for the DR site</td><td>absent: as {@code retention}</td></tr>
  * <tr><td>{@code drMayExpireFirst}</td><td>{@code true} or {@code false}</td><td>absent: {@code false}</td></tr>
- * <tr><td>{@code lock}</td><td>a duration such as {@code P30D}</td><td>absent: none</td></tr>
+ * <tr><td>{@code lock}</td><td>a duration such as {@code P30D}, or {@code until-expiry}</td><td>absent: none</td></tr>
  * <tr><td>{@code rpo}</td><td>a time such as {@code 3h}</td><td>absent: none</td></tr>
  * <tr><td>{@code rto}</td><td>the same</td><td>absent: none</td></tr>
  * <tr><td>{@code maxShrink}</td><td>percent, 1 to 100</td><td>absent: 50</td></tr>
@@ -38,6 +38,8 @@ import java.util.UUID;
  * @param rto a client must be restored within that time; restores measure whether it is
  * @param maxShrink a backup warns, and displaces no good one, when a source has lost more than so many percent of its files
  * @param quota bytes that each of its clients may send within 30 days
+ * @param lockUntilExpiry whether each piece is locked for as long as {@code retention} is known to keep it. {@code lock} is then
+ *     the duration in {@code retention}, which every piece gets; those that a count keeps get more
  */
 public record PolicyResource(
         String name,
@@ -49,7 +51,8 @@ public record PolicyResource(
         Optional<Duration> rpo,
         Optional<Duration> rto,
         int maxShrink,
-        Optional<Long> quota) {
+        Optional<Long> quota,
+        boolean lockUntilExpiry) {
     /** The {@link #maxShrink} of a policy that names none. */
     public static final int USUAL_SHRINK = 50;
 
@@ -66,6 +69,9 @@ public record PolicyResource(
 
     /** Key of the lock, in a policy and in the free fields of the pieces that were made under it. */
     public static final String LOCK = "lock";
+
+    /** The lock of a policy that follows its retention. Pieces always have a duration. */
+    public static final String UNTIL_EXPIRY = "until-expiry";
 
     /** Key of the quota, in a policy and in a client. */
     public static final String QUOTA = "quota";
@@ -126,6 +132,11 @@ public record PolicyResource(
         ResourceInfo.require("policy name", name);
         rpo.ifPresent(time -> requireTime(name, RPO, time, LEAST_RPO));
         rto.ifPresent(time -> requireTime(name, RTO, time, LEAST_RTO));
+        if (lockUntilExpiry) {
+            requireKnownExpiry(name, retention, drMayExpireFirst);
+            Duration kept = retention.keepFor().orElse(Duration.ZERO);
+            lock = kept.compareTo(MAX_LOCK) < 0 ? kept : MAX_LOCK;
+        }
         if (!drMayExpireFirst
                 && retentionDr.filter(dr -> dr.isSurelyShorterThan(retention)).isPresent()) {
             throw new FormatException(
@@ -140,6 +151,24 @@ public record PolicyResource(
         }
     }
 
+    private static void requireKnownExpiry(String name, Retention retention, boolean drFirst) {
+        String what = "policy '" + name + "' with the lock " + UNTIL_EXPIRY;
+        if (retention.equals(new Retention(Optional.empty(), retention.last(), 0, 0, 0, 0))) {
+            throw new FormatException(
+                    what,
+                    retention.toString(),
+                    0,
+                    "a retention that says when a backup expires, as 'P35D, monthly 12' does");
+        }
+        if (drFirst) {
+            throw new FormatException(
+                    what,
+                    DR_MAY_EXPIRE_FIRST,
+                    0,
+                    "DR to keep backups as long as local does: a lock holds at both sites");
+        }
+    }
+
     private static void requireTime(String name, String key, Duration time, Duration least) {
         if (time.compareTo(least) < 0 || time.compareTo(MOST) > 0) {
             throw new FormatException(
@@ -148,6 +177,32 @@ public record PolicyResource(
                     0,
                     TimeSpan.of(least) + " to " + TimeSpan.of(MOST));
         }
+    }
+
+    /** With a lock of one duration. */
+    public PolicyResource(
+            String name,
+            Retention retention,
+            Optional<Retention> retentionDr,
+            boolean drMayExpireFirst,
+            GreenAt greenAt,
+            Duration lock,
+            Optional<Duration> rpo,
+            Optional<Duration> rto,
+            int maxShrink,
+            Optional<Long> quota) {
+        this(
+                name,
+                retention,
+                retentionDr,
+                drMayExpireFirst,
+                greenAt,
+                lock,
+                rpo,
+                rto,
+                maxShrink,
+                quota,
+                false);
     }
 
     /** Without an RPO and an RTO. */
@@ -207,7 +262,38 @@ public record PolicyResource(
         } catch (FormatException _) {
             // Clauses are no help to somebody who wants a lock.
         }
-        throw new FormatException("lock", text, 0, "a duration such as P30D, at most P3660D");
+        throw new FormatException(
+                "lock", text, 0, "a duration such as P30D, at most P3660D; or " + UNTIL_EXPIRY);
+    }
+
+    /** Whether the fields of a policy have the lock {@value #UNTIL_EXPIRY}. */
+    public static boolean isLockUntilExpiry(Map<String, String> fields) {
+        return ParserSupport.trim(fields.getOrDefault(LOCK, ""))
+                .replace(' ', '-')
+                .equalsIgnoreCase(UNTIL_EXPIRY);
+    }
+
+    /** Whether any of its pieces are locked. */
+    public boolean locks() {
+        return lockUntilExpiry || !lock.isZero();
+    }
+
+    /** Its lock, in words that follow "locked": {@code for P30D}. Only where it {@link #locks}. */
+    public String lockText() {
+        return lockUntilExpiry ? "until expiry (" + retention + ")" : "for " + Retention.of(lock);
+    }
+
+    /** Whether the words alone say that no new piece is locked for less time than under {@code other}. */
+    public boolean locksAllOf(PolicyResource other) {
+        return other.lockUntilExpiry
+                ? lockUntilExpiry && timed(retention).keepsAllOf(timed(other.retention))
+                : lock.compareTo(other.lock) >= 0;
+    }
+
+    /** Without {@code last}, which gives no lock. */
+    private static Retention timed(Retention all) {
+        return new Retention(
+                all.keepFor(), 0, all.daily(), all.weekly(), all.monthly(), all.yearly());
     }
 
     /** How long a site keeps, by its own words. */
@@ -218,6 +304,7 @@ public record PolicyResource(
     /** Reads a resource. @throws FormatException naming the resource and the key */
     public static PolicyResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.POLICY);
+        boolean untilExpiry = isLockUntilExpiry(resource.info());
         return new PolicyResource(
                 resource.name(),
                 info.parse(RETENTION, Retention::parse),
@@ -228,6 +315,7 @@ public record PolicyResource(
                         .orElse(false),
                 info.parse("greenAt", GreenAt::ofWord),
                 info.optional(LOCK)
+                        .filter(_ -> !untilExpiry)
                         .map(text -> info.parse(LOCK, text, t -> lock(Map.of(LOCK, t))))
                         .orElse(Duration.ZERO),
                 info.optional(RPO).map(text -> info.parse(RPO, text, TimeSpan::parse)),
@@ -235,7 +323,8 @@ public record PolicyResource(
                 info.optional(MAX_SHRINK)
                         .map(text -> info.parse(MAX_SHRINK, text, PolicyResource::percent))
                         .orElse(USUAL_SHRINK),
-                quota(info));
+                quota(info),
+                untilExpiry);
     }
 
     static Optional<Long> quota(ResourceInfo info) {
@@ -271,8 +360,8 @@ public record PolicyResource(
         info.put(RETENTION, retention.toString());
         info.put("greenAt", greenAt.word());
         retentionDr.ifPresent(dr -> info.put(RETENTION_DR, dr.toString()));
-        if (!lock.isZero()) {
-            info.put(LOCK, Retention.of(lock).toString());
+        if (locks()) {
+            info.put(LOCK, lockUntilExpiry ? UNTIL_EXPIRY : Retention.of(lock).toString());
         }
         rpo.ifPresent(time -> info.put(RPO, TimeSpan.of(time)));
         rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));

@@ -155,7 +155,7 @@ final class ChangeImpactAnalyzer {
     }
 
     private static boolean isUnbounded(StateQueries record, StateQueries.Client client) {
-        return !record.policy(client).lock().isZero()
+        return record.policy(client).locks()
                 && !client.view().isDevice()
                 && !client.view().retired()
                 && ClientUploadQuota.limit(record, client).isEmpty();
@@ -165,14 +165,13 @@ final class ChangeImpactAnalyzer {
     static List<String> locked(StateQueries before, StateQueries after) {
         return after.state().resources(Resource.Type.POLICY).stream()
                 .map(r -> PolicyResource.of(r.resource()))
+                .filter(PolicyResource::locks)
                 .filter(p ->
                         before.state()
-                                        .resource(Resource.Type.POLICY, p.name())
-                                        .map(r -> PolicyResource.of(r.resource()).lock())
-                                        .orElse(java.time.Duration.ZERO)
-                                        .compareTo(p.lock())
-                                < 0)
-                .map(p -> p.name() + " for " + io.holdfast.standard.Retention.of(p.lock()))
+                                .resource(Resource.Type.POLICY, p.name())
+                                .filter(r -> PolicyResource.of(r.resource()).locksAllOf(p))
+                                .isEmpty())
+                .map(p -> p.name() + " " + p.lockText())
                 .toList();
     }
 }

@@ -6,6 +6,7 @@ import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.DrProtectionRecorder;
+import io.holdfast.node.jobs.ExpiryLockPlanner;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
@@ -139,6 +140,13 @@ final class JobService {
         if (request.output() != null) {
             OutputIdentifierCheck.require(lookup, client, job, Identifier.parse(request.output()));
         }
+        job =
+                ExpiryLockPlanner.withLock(
+                        lookup,
+                        client,
+                        job,
+                        clock.instant(),
+                        filter -> pieces.known(lookup, filter));
         StateCommand.JobOpened opened =
                 new StateCommand.JobOpened(job, "backup", client.id(), level);
         try {

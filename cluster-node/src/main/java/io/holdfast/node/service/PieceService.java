@@ -321,4 +321,11 @@ final class PieceService {
                             "Try again; see: holdfast status");
         };
     }
+
+    /** The rows that the catalogs of the active site give, or their copies. */
+    List<CatalogRow> known(StateQueries lookup, CatalogFilter filter) {
+        return new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
+                .known(filter, Integer.MAX_VALUE)
+                .rows();
+    }
 }

@@ -12,7 +12,6 @@ import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.ArrayList;
@@ -130,8 +129,8 @@ final class ProtectionDowngradeFinder {
                             + next.greenAt().word()
                             + ", before the other site has its data");
         }
-        if (next.lock().compareTo(old.lock()) < 0) {
-            found.add("new backups are no longer locked for " + Retention.of(old.lock()));
+        if (!next.locksAllOf(old)) {
+            found.add("new backups are no longer locked " + old.lockText());
         }
         if (was.view().critical() && !now.view().critical()) {
             found.add("no longer critical");

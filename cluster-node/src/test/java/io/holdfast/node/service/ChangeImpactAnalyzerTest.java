@@ -95,6 +95,23 @@ class ChangeImpactAnalyzerTest {
     }
 
     @Test
+    void aLockUntilExpiryGrowsAndShrinksWithTheRetention() {
+        Resource policy =
+                ResourceView.of(first(Resource.Type.POLICY), -1)
+                        .with("lock", "until-expiry")
+                        .toResource();
+        StateQueries month = StateQueries.in(after(put(policy, "retention", "P35D")));
+        StateQueries year = StateQueries.in(after(put(policy, "retention", "P35D, monthly 12")));
+        assertThat(ChangeImpactAnalyzer.locked(month, year))
+                .containsExactly(policy.name() + " until expiry (P35D, monthly 12)");
+        assertThat(ChangeImpactAnalyzer.locked(year, month)).isEmpty();
+        assertThat(ProtectionDowngradeFinder.of(year, month))
+                .singleElement()
+                .asString()
+                .contains("new backups are no longer locked until expiry (P35D, monthly 12)");
+    }
+
+    @Test
     void aLockWithoutAQuotaIsToldWhenItComesAbout() {
         Resource policy = first(Resource.Type.POLICY);
         Resource locking = ResourceView.of(policy, -1).with("lock", "P30D").toResource();

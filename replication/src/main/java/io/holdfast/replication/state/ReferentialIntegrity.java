@@ -61,8 +61,15 @@ public final class ReferentialIntegrity {
         if (old.type() != Resource.Type.POLICY) {
             return Optional.empty();
         }
+        boolean untilExpiry = PolicyResource.isLockUntilExpiry(next.info());
+        if (PolicyResource.isLockUntilExpiry(old.info())) {
+            // Its retention may change: each piece has its own lock, and keeps it.
+            return untilExpiry ? Optional.empty() : Optional.of("it is locked until expiry");
+        }
         Duration lock = PolicyResource.lock(old.info());
-        return PolicyResource.lock(next.info()).compareTo(lock) >= 0
+        Duration least =
+                untilExpiry ? PolicyResource.of(next).lock() : PolicyResource.lock(next.info());
+        return least.compareTo(lock) >= 0
                 ? Optional.empty()
                 : Optional.of("it is locked for " + Retention.of(lock));
     }

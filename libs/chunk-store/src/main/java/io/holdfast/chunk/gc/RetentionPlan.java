@@ -8,9 +8,10 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.IsoFields;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +43,11 @@ import java.util.function.Function;
 public record RetentionPlan(List<Verdict> verdicts) {
     private static final Comparator<Piece> NEWEST_FIRST =
             Comparator.comparingLong(Piece::timeMicros).thenComparing(Piece::id).reversed();
+
+    private static final Comparator<Piece> LONGEST_LOCK_FIRST =
+            Comparator.comparingLong((Piece p) -> p.counting().lockedUntilMicros())
+                    .reversed()
+                    .thenComparing(NEWEST_FIRST);
 
     /** The 23 hours of the day on which summer time begins, less a margin for a late start. */
     private static final Duration SHORTEST_DAY = Duration.ofHours(23).minusMinutes(10);
@@ -100,14 +106,20 @@ public record RetentionPlan(List<Verdict> verdicts) {
      *
      * @param zone of its schedule, in which days, weeks, months and years begin; UTC when there is none
      * @param alsoFor other sources that it holds completely, and among whose pieces it is counted too
+     * @param lockedUntilMicros of the pieces of one period, the one that is locked longest is kept; 0 where the newest is
      */
-    public record Counting(Optional<ZoneId> zone, Set<String> alsoFor) {
+    public record Counting(Optional<ZoneId> zone, Set<String> alsoFor, long lockedUntilMicros) {
         /** No schedule and no other source. */
         public static final Counting PLAIN = new Counting(Optional.empty(), Set.of());
 
         /** Copies the set. */
         public Counting {
             alsoFor = Set.copyOf(alsoFor);
+        }
+
+        /** Of a piece whose lock does not decide. */
+        public Counting(Optional<ZoneId> zone, Set<String> alsoFor) {
+            this(zone, alsoFor, 0);
         }
     }
 
@@ -246,7 +258,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
                         day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR));
     }
 
-    /** The newest piece of each of the newest {@code count} periods that have one. */
+    /** One piece of each of the newest {@code count} periods that have one: that with the longest lock, else the newest. */
     private static void periods(
             List<Piece> newestFirst,
             int count,
@@ -257,20 +269,21 @@ public record RetentionPlan(List<Verdict> verdicts) {
             return;
         }
         List<LocalDate> days = days(newestFirst);
-        Set<String> seen = new HashSet<>();
+        Map<String, List<Piece>> periods = new LinkedHashMap<>();
         for (int i = 0; i < newestFirst.size(); i++) {
-            Piece piece = newestFirst.get(i);
-            if (seen.size() == count) {
-                return;
-            }
             String period = name.apply(days.get(i));
-            if (seen.add(period)) {
-                reasons.putIfAbsent(
-                        piece.id(),
-                        new Counted(
-                                "the newest of " + word + " " + period, "the newest of a " + word));
+            if (periods.size() == count && !periods.containsKey(period)) {
+                break;
             }
+            periods.computeIfAbsent(period, _ -> new ArrayList<>()).add(newestFirst.get(i));
         }
+        periods.forEach((period, pieces) -> {
+            Piece kept = Collections.min(pieces, LONGEST_LOCK_FIRST);
+            String which =
+                    kept.equals(pieces.getFirst()) ? "the newest of " : "the locked backup of ";
+            reasons.putIfAbsent(
+                    kept.id(), new Counted(which + word + " " + period, which + "a " + word));
+        });
     }
 
     /**

@@ -565,6 +565,21 @@ class BucketSettingsFileTest {
     }
 
     @Test
+    void aMonthlyBackupKeepsSharedPacksLockedAfterTheNightlyOnes() throws Exception {
+        put(locked(second, "P365D"));
+        flush();
+        List<Item> monthly = bucket.items("packs/");
+        put(locked(second, "P35D"));
+        flush();
+        ahead = ahead.plusDays(364);
+        drain();
+        assertThat(monthly).isNotEmpty();
+        for (Item item : monthly) {
+            assertThat(bucket.delete(item.key(), item.version())).as(item.key()).isFalse();
+        }
+    }
+
+    @Test
     void anObjectThatIsListedWithoutItsVersionIdIsNotLost() throws Exception {
         put(first);
         flush();

@@ -67,7 +67,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "lock",
                     "DURATION",
-                    "How long new backups are immutable, as in P30D. It can never"
+                    "How long new backups are immutable, as in P30D; or until-expiry: each for as long as the retention keeps it. It can never"
                             + " be shortened, and each store enforces it by its own clock. It"
                             + " also locks what a compromised client sends: set a quota, too."),
             ResourceField.optional(

@@ -158,6 +158,7 @@ public final class JobDrainPlanner {
         if (JobPlanner.readsSnapshot(source)) {
             next = JobPlanner.fromSnapshot(next);
         }
+        next = ExpiryLockPlanner.withLockOf(job.job(), next);
         JobPlanner.requirePossible(lookup, client, next);
         return new StateCommand.JobOpened(
                 next, job.kind(), job.client(), job.level(), Optional.of(job.id()));

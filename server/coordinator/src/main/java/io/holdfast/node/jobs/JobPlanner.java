@@ -328,9 +328,11 @@ public final class JobPlanner {
             optional.putAll(ImportPlanner.fields(job, client.view(), more));
             expiry = ImportPlanner.expiryMicros(job, expiry);
         }
-        if (!policy.lock().isZero()) {
-            optional.put(PolicyResource.LOCK, Retention.of(policy.lock()).toString());
-        }
+        ExpiryLockPlanner.lockOf(job.job())
+                .or(() -> Optional.of(policy.lock()))
+                .filter(Duration::isPositive)
+                .ifPresent(
+                        lock -> optional.put(PolicyResource.LOCK, Retention.of(lock).toString()));
         List<String> parts = parts(pair.input());
         if (!parts.isEmpty()) {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));

@@ -73,7 +73,20 @@ final class RetentionGrouping {
             List.copyOf(held).forEach(series -> held.add(series + UNCLEAN));
             held.add(RetentionService.series(backup) + UNCLEAN);
         }
-        return new Counting(client.flatMap(this::zone), held);
+        return new Counting(
+                client.flatMap(this::zone),
+                held,
+                client.filter(this::locksUntilExpiry).isPresent()
+                        ? RetentionService.lockedUntil(backup)
+                        : 0);
+    }
+
+    private boolean locksUntilExpiry(StateQueries.Client client) {
+        try {
+            return lookup.policy(client).lockUntilExpiry();
+        } catch (ApiException e) {
+            return false; // its policy is gone, so nothing of it expires
+        }
     }
 
     /** A folder above a source is known to hold it only where no rule can leave it out. */

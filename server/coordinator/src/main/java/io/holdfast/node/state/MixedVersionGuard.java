@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
 import java.util.Map;
@@ -56,6 +57,10 @@ public final class MixedVersionGuard {
 
     /** The first release that knows all of a resource; empty when {@link Release#OLDEST_PEER} does. */
     private static Optional<Release> since(Resource resource) {
+        if (resource.type() == Resource.Type.POLICY
+                && PolicyResource.isLockUntilExpiry(resource.info())) {
+            return Optional.of(new Release(0, 3, 0)); // a node of 0.2 cannot read the policy
+        }
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.
         return resource.type() == Resource.Type.CLIENT

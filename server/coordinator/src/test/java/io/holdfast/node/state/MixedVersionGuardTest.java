@@ -6,6 +6,7 @@ import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Resource;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class MixedVersionGuardTest {
@@ -37,5 +38,17 @@ class MixedVersionGuardTest {
                 .hasMessageContaining(
                         "client 'crit': it needs 0.3 on every node, and node d2 runs 0.2");
         upgraded.requireKnown(moved);
+    }
+
+    @Test
+    void aLockUntilExpiryWaitsForTheLastNode() {
+        UUID id = new UUID(0x70, 1);
+        TestCluster cluster = TestCluster.create().set(id, Map.of("lock", "P30D"));
+        mixed.requireKnown(put(cluster.state().resource(id).orElseThrow().resource()));
+        cluster.set(id, Map.of("lock", "until-expiry"));
+        StateCommand locked = put(cluster.state().resource(id).orElseThrow().resource());
+        assertThatThrownBy(() -> mixed.requireKnown(locked))
+                .hasMessageContaining("policy 'month': it needs 0.3");
+        upgraded.requireKnown(locked);
     }
 }

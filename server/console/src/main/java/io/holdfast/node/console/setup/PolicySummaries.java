@@ -169,7 +169,9 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
     private static String keeps(PolicyResource policy) {
         return keeps(policy.retention())
                 + policy.retentionDr().map(dr -> "; at DR " + keeps(dr)).orElse("")
-                + (policy.lock().isZero() ? "" : "; locked for " + span(policy.lock()));
+                + (policy.lockUntilExpiry()
+                        ? "; locked until expiry"
+                        : policy.locks() ? "; locked for " + span(policy.lock()) : "");
     }
 
     private static String keeps(Retention retention) {
