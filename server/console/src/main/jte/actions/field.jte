@@ -28,6 +28,6 @@
   @endif
   <div class="note" id="${help}">${input.help()}
     @if(input.form() == FormField.Form.FILE) Paste its content here.@endif
-    @if(input.isPassphrase())<p class="warn">@template.kit.i("warn") Node ${visit.place().node()} sees the passphrase, which opens every backup. It does not keep it; but whoever has broken into that node can. If in doubt, run the command on your own machine.</p>@endif
+    @if(input.isPassphrase())@template.kit.passphrase(visit)@endif
   </div>
 </div>

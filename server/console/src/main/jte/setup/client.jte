@@ -19,9 +19,7 @@
       @else
         <span class="now">@template.kit.i("right")</span><div><b>Start the agent on ${where}</b>
         @if(agent.line() != null)
-          <small>Paste this there, as root. It is a secret, and works once, until ${PageFormat.exact(agent.line().end())}.@if(agent.line().line().startsWith("echo")) This node has no agent archive to serve: install the agent there first.@endif</small>
-          @template.kit.cli(agent.line().line())
-          <small>This page updates automatically.<noscript> Without JavaScript, reload it.</noscript></small>
+          @template.setup.paste(agent.line())
         @else
           <small>Paste the join command there that was shown when the client was added. It is a secret, and cannot be shown again.</small>
           @if(CommandRunner.may(visit, "client enrol"))<a class="btn space" href="${PageLinks.to("/do/client/enrol", "0", model.name(), "site", agent.site(), "back", PageLinks.to("/start/client", "client", model.name()))}">New join command</a>@endif

@@ -121,16 +121,7 @@ public record ClientOnboardingProgress(
             return visit.page(
                     "setup/add", new Form(CommandForm.of(visit, offer(visit), Map.of()), null));
         }
-        Resource client =
-                visit.api().resources("client").stream()
-                        .filter(r -> r.name().equals(name))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
-                                        "There is no client " + name + ".",
-                                        "See Clients."))
-                        .toResource();
+        Resource client = client(visit, name);
         List<Agent> agents =
                 agents(
                         client,
@@ -164,8 +155,20 @@ public record ClientOnboardingProgress(
                         name, ClientResource.of(client).sources(), agents, ready, backup, unknown));
     }
 
-    /** Those that this page has made for the client, unless the person has made newer ones since. */
-    private static List<Line> lines(List<CommandRun> runs, String name) {
+    static Resource client(ConsoleRequest visit, String name) {
+        return visit.api().resources("client").stream()
+                .filter(r -> r.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "There is no client " + name + ".",
+                                "See Clients."))
+                .toResource();
+    }
+
+    /** Those that a page has made for the client, unless the person has made newer ones since. */
+    static List<Line> lines(List<CommandRun> runs, String name) {
         return runs.stream()
                 .filter(run ->
                         run.state() == CommandRun.State.DONE

@@ -10,7 +10,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
 import java.time.Duration;
 
-/** Serves the pages for first steps, policies and the Replication table. */
+/** Serves the pages for first steps, stand-ins, policies and the Replication table. */
 @PageController
 class SetupPageController {
     private final CommandRunner commands;
@@ -37,6 +37,16 @@ class SetupPageController {
     @Post("/start/backup")
     HttpResponse<?> backUp(ConsoleRequest visit) {
         return ClientOnboardingProgress.backUp(visit, commands);
+    }
+
+    @Get("/clients/{name}/stand-in")
+    HttpResponse<?> standIn(ConsoleRequest visit, String name) {
+        return visit.page("setup/standIn", StandInPage.of(visit, name, commands));
+    }
+
+    @Post("/clients/{name}/stand-in")
+    HttpResponse<?> addStandIn(ConsoleRequest visit, String name) {
+        return StandInPage.add(visit, name, commands);
     }
 
     @Get("/policies")

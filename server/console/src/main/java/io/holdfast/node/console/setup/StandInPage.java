@@ -1,0 +1,106 @@
+package io.holdfast.node.console.setup;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.CommandFormSpec;
+import io.holdfast.node.cli.FilledCommandForm;
+import io.holdfast.node.console.CommandRun;
+import io.holdfast.node.console.CommandRunner;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.console.setup.ClientOnboardingProgress.Agent;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.web.page.PageLinks;
+import io.micronaut.http.HttpResponse;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The page that gives a client a stand-in at DR, and follows its agent until that has joined.
+ *
+ * @param agent of the stand-in; absent while the client has none
+ * @param address what stands in the form
+ * @param error why the form was refused
+ */
+public record StandInPage(
+        String client, @Nullable Agent agent, String address, @Nullable ApiException error) {
+    private static final String COMMAND = "client enrol";
+
+    /** The address of this page for a client. */
+    public static String path(String client) {
+        return PageLinks.client(client) + "/stand-in";
+    }
+
+    /** Whether the visitor may use this page. */
+    public static boolean isOffered(ConsoleRequest visit) {
+        return CommandRunner.may(visit, COMMAND);
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        if (agent == null) {
+            return "Which machine replaces " + client + " at DR?";
+        }
+        return agent.joined()
+                ? agent.host() + " is the stand-in of " + client
+                : "The stand-in of " + client + " waits for its agent";
+    }
+
+    /** What the form runs. */
+    public String command() {
+        return PageLinks.command(
+                "client", "enrol", client, "--dr-address", address.isEmpty() ? "HOST" : address);
+    }
+
+    static StandInPage of(ConsoleRequest visit, String name, CommandRunner commands) {
+        CommandRunner.require(visit, CommandFormSpec.find(COMMAND).orElseThrow());
+        Resource client = ClientOnboardingProgress.client(visit, name);
+        // Not from the cache: without its new invitation, a replaced agent counts as joined.
+        Agent agent =
+                ClientOnboardingProgress.agents(
+                                client,
+                                visit.api().resources("invitation").stream()
+                                        .map(ResourceView::name)
+                                        .toList(),
+                                ClientOnboardingProgress.lines(
+                                        commands.of(visit.person().caller()), name))
+                        .stream()
+                        .filter(one -> one.site().equals(Site.DR.word()))
+                        .findFirst()
+                        .orElse(null);
+        return new StandInPage(
+                name,
+                agent,
+                ClientResource.of(client).drAddress().map(Endpoint::toString).orElse(""),
+                null);
+    }
+
+    static HttpResponse<?> add(ConsoleRequest visit, String name, CommandRunner commands) {
+        StandInPage page = of(visit, name, commands);
+        String address = visit.field("address").strip();
+        try {
+            // Without an address, the command would give both agents a new secret.
+            if (address.isEmpty()) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "The stand-in needs an address.",
+                        "Give the host name of a machine that the DR site can reach.");
+            }
+            Map<String, String> values =
+                    Map.of(
+                            "0", name,
+                            "dr-address", address,
+                            "passphrase-file", visit.field("passphrase"));
+            CommandRun run = commands.run(visit, FilledCommandForm.of(COMMAND, values), "", true);
+            if (run.state() == CommandRun.State.WAITING) {
+                return visit.done("/approvals", "Not added yet: it waits for a second person");
+            }
+            var _ = run.json(ClientOnboardingProgress.Added.class);
+            return visit.go(path(name));
+        } catch (ApiException e) {
+            return visit.page("setup/standIn", new StandInPage(name, page.agent(), address, e));
+        }
+    }
+}
