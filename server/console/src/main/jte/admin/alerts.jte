@@ -9,7 +9,7 @@
 <div class="head">
   <div id="head" data-live><h1>${model.title()}</h1><p>As node ${visit.status().node()} sees it. Alerts are sent once when a problem starts and once when it is resolved.</p></div>
   <div class="row">@template.kit.cli("holdfast status")
-    @if(admin)<a class="btn primary" href="${PageLinks.to("/do/alert/add", "back", "/alerts")}">@template.kit.i("plus")Add an alert…</a>@endif</div>
+    @if(admin)<a class="btn primary" href="${AlertChannelPage.PATH}">@template.kit.i("plus")Add an alert…</a>@endif</div>
 </div>
 <section class="block" id="things" data-live><header><h2>Needs attention</h2></header>
   @if(needs.total() == 0)<p class="soft">Nothing. A failed or missed backup, a stopped node or a full disk would appear here.</p>@else
@@ -37,7 +37,7 @@
             <td class="p2">${way.tells()}</td>
             <td><div class="row">
               @if(visit.rights().may(Permission.MAINTAIN))<form class="end" method="post" action="/alerts/test">@template.kit.csrf(visit)<input type="hidden" name="alert" value="${way.name()}"><button class="btn">Send a test<span class="sr"> by ${way.name()}</span></button></form>@endif
-              @if(admin)<a class="btn quiet" href="${PageLinks.to("/do/alert/set", "0", way.name(), "back", "/alerts")}">Change…</a><a class="btn quiet" href="${PageLinks.to("/do/alert/remove", "0", way.name(), "back", "/alerts")}">Remove…</a>@endif
+              @if(admin)<a class="btn quiet" href="${PageLinks.to(AlertChannelPage.PATH, "alert", way.name())}">Change…</a><a class="btn quiet" href="${PageLinks.to("/do/alert/remove", "0", way.name(), "back", "/alerts")}">Remove…</a>@endif
             </div></td></tr>
         @endfor
         </tbody>

@@ -8,11 +8,6 @@
   <div><a class="crumb" href="/alerts">Alerts</a><h1>${AlertsPage.verdict(model)}</h1><p>Each node sends one by ${visit.field("alert")}, since any may be the last one running. Check that they arrived.</p></div>
   <div class="row">@template.kit.cli(PageLinks.command("alert", "test", visit.field("alert")))</div>
 </div>
-<ul class="steps">
-  @for(var tried : model)
-    !{var tone = tried.problem() == null ? "good" : "bad";}
-    <li><span class="${tone}">@template.kit.tone(tone)</span><span>Node <b>${tried.node()}</b>: ${tried.problem() == null ? "sent" : "failed"}</span><small>${tried.problem()}</small></li>
-  @endfor
-</ul>
+@template.admin.results(model)
 <div class="row space2"><a class="btn" href="/alerts">Back to alerts</a></div>
 `)

@@ -9,6 +9,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
@@ -29,6 +30,12 @@ class AdminPageController {
 
     /** For what asks every node, or searches. */
     private static final Duration SLOW = Duration.ofSeconds(30);
+
+    private final CommandRunner commands;
+
+    AdminPageController(CommandRunner commands) {
+        this.commands = commands;
+    }
 
     @Get("/audit")
     HttpResponse<?> audit(ConsoleRequest visit) {
@@ -65,6 +72,16 @@ class AdminPageController {
                         visit.rights().may(Permission.VIEW)
                                 ? Optional.of(resources(visit, Resource.Type.ALERT))
                                 : Optional.empty()));
+    }
+
+    @Get(AlertChannelPage.PATH)
+    HttpResponse<?> channel(ConsoleRequest visit) {
+        return AlertChannelPage.show(visit);
+    }
+
+    @Post(AlertChannelPage.PATH)
+    HttpResponse<?> saveChannel(ConsoleRequest visit) {
+        return AlertChannelPage.save(visit, commands);
     }
 
     @Post("/alerts/test")

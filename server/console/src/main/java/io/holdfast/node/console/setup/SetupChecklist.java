@@ -137,7 +137,7 @@ public record SetupChecklist(List<Step> steps) {
                                         : "By mail, chat or webhook.",
                                 "alert add",
                                 "Add an alert",
-                                "/do/alert/add?back=/start")));
+                                "/alerts/channel")));
     }
 
     private static Step site(List<StatusView.Member> dr) {

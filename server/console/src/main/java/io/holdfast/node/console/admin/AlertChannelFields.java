@@ -1,0 +1,158 @@
+package io.holdfast.node.console.admin;
+
+import io.holdfast.node.cli.FormField;
+import io.holdfast.node.console.actions.CommandForm;
+import io.holdfast.standard.AlertResource.Via;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The fields that each channel of an alert has, in a page's words. Pure. */
+final class AlertChannelFields {
+    private static final String SECRET = "secret-file";
+
+    private enum Use {
+        REQUIRED,
+        OPTIONAL,
+        FOLDED
+    }
+
+    /** @param choices its only values; none for any text */
+    private record Wording(String key, Use use, String label, String help, List<String> choices) {}
+
+    private static final Wording NAME =
+            field("0", Use.REQUIRED, "Name", "Of your choice, such as ops.");
+
+    private static final List<Wording> MAIL =
+            List.of(
+                    field("to", Use.REQUIRED, "To", "One address a line."),
+                    field("from", Use.REQUIRED, "From", "The sender's address."),
+                    field(
+                            "smtp",
+                            Use.REQUIRED,
+                            "Mail server",
+                            "With its port, such as mail.example.org:587. The nodes of both sites must reach it."),
+                    field("user", Use.OPTIONAL, "Login", "Empty for a relay that needs none."),
+                    field(
+                            SECRET,
+                            Use.OPTIONAL,
+                            "Password",
+                            "With OAuth, the client secret. Enter it again when you change the server or the login."),
+                    field(
+                            "tls",
+                            Use.OPTIONAL,
+                            "Encryption",
+                            "Default: implicit at port 465, else starttls. With none, there is no login.",
+                            "starttls",
+                            "implicit",
+                            "none"),
+                    field(
+                            "oauth-token-url",
+                            Use.FOLDED,
+                            "OAuth token URL",
+                            "For Microsoft 365: https://login.microsoftonline.com/TENANT-ID/oauth2/v2.0/token"),
+                    field("oauth-client-id", Use.FOLDED, "OAuth client id", ""),
+                    field(
+                            "oauth-scope",
+                            Use.FOLDED,
+                            "OAuth scope",
+                            "Default: that of Exchange Online."));
+
+    private static final List<Wording> COMMON =
+            List.of(
+                    field(
+                            "severity",
+                            Use.OPTIONAL,
+                            "Least severity",
+                            "Default: warning, which is every problem.",
+                            "warning",
+                            "critical"),
+                    field(
+                            "group",
+                            Use.FOLDED,
+                            "Only this group",
+                            "Problems of the cluster itself are then left out."),
+                    field(
+                            "owner",
+                            Use.FOLDED,
+                            "Only this owner's clients",
+                            "Problems of the cluster itself are then left out."),
+                    field(
+                            "gather",
+                            Use.FOLDED,
+                            "Collect problems for",
+                            "They are sent as one message. Default: 1m."),
+                    field(
+                            "owners-at",
+                            Use.FOLDED,
+                            "Data owners may use it for",
+                            "Mail domains, or the beginnings of URLs, one a line."));
+
+    private AlertChannelFields() {}
+
+    private static Wording field(
+            String key, Use use, String label, String help, String... choices) {
+        return new Wording(key, use, label, help, List.of(choices));
+    }
+
+    private static List<Wording> own(Via via) {
+        return switch (via) {
+            case MAIL -> MAIL;
+            case SLACK -> url("The URL of an incoming webhook in Slack.");
+            case TEAMS ->
+                    url(
+                            "The URL of a workflow in Teams that posts a webhook request to a channel.");
+            case WEBHOOK ->
+                    url(
+                            "Each message is posted there as JSON. For a login: https://USER:PASSWORD@HOST/PATH.");
+            case PROGRAM ->
+                    List.of(
+                            field(
+                                    "program",
+                                    Use.REQUIRED,
+                                    "Program",
+                                    "Its name in the folder data/hooks of each node. It reads the message as JSON."));
+        };
+    }
+
+    private static List<Wording> url(String help) {
+        return List.of(field(SECRET, Use.REQUIRED, "URL", help + " It is stored encrypted."));
+    }
+
+    /** The form of {@code alert add} or {@code alert set}, with the fields of one channel. */
+    static CommandForm narrow(CommandForm whole, Via via) {
+        boolean edits = whole.offer().edits();
+        List<CommandForm.Field> fields =
+                Stream.of(List.of(NAME), own(via), COMMON)
+                        .flatMap(List::stream)
+                        .map(wording -> worded(find(whole, wording.key()), wording, edits))
+                        .toList();
+        return new CommandForm(whole.offer(), fields, whole.line(), false, whole.unknown());
+    }
+
+    private static CommandForm.Field find(CommandForm whole, String key) {
+        return whole.fields().stream()
+                .filter(field -> field.input().key().equals(key))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static CommandForm.Field worded(CommandForm.Field field, Wording as, boolean edits) {
+        FormField input = field.input();
+        boolean kept = edits && as.key().equals(SECRET);
+        return new CommandForm.Field(
+                new FormField(
+                        input.key(),
+                        input.option(),
+                        input.form(),
+                        as.label(),
+                        kept ? "Leave it empty to keep it. " + as.help() : as.help(),
+                        "",
+                        as.use() == Use.REQUIRED && !kept,
+                        as.use() == Use.FOLDED,
+                        as.choices(),
+                        input.names()),
+                field.value(),
+                field.was(),
+                as.choices().isEmpty() ? field.options() : as.choices());
+    }
+}
