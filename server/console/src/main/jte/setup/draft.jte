@@ -6,6 +6,7 @@
 @import io.holdfast.standard.TimeSpan
 @param ConsoleRequest visit
 @param PolicyDraft draft
+@param RetentionFields keep
 @param io.holdfast.node.api.ApiException error
 !{var address = PageLinks.to("/policies", "policy", draft.name());}
 <section class="block space2" id="edit" aria-labelledby="edit-title">
@@ -22,8 +23,7 @@
           <label class="choice"><input type="radio" name="green-at" value="${level.word()}" checked="${level.word().equals(draft.value("green-at"))}"><span>${PolicySummaries.goodAt(level)}</span>
             <small>${level == GreenAt.LOCAL ? "fastest; lost if that site is lost" : level == GreenAt.DR_LOG ? "its data may still be replicating" : "it can be restored at either"}</small></label>
         @endfor</fieldset>
-      <div class="field"><label for="keep">Keep</label><input id="keep" name="retention" class="mono" value="${draft.value("retention")}" required autocomplete="off" spellcheck="false" aria-describedby="keephelp wrong">
-        <span class="note" id="keephelp">P30D is 30 days. Also: last, daily, weekly, monthly, yearly and a number; or forever.</span><span class="error" id="wrong">${draft.wrong()}</span></div>
+      @template.setup.keep(keep, draft.wrong())
       <div class="row">@if(CommandRunner.may(visit, "policy set"))<button id="save" class="btn primary ${draft.expiring() > 0 ? "danger" : ""}">${draft.button()}</button>@endif<noscript><button class="btn" name="try" value="1">Try it</button></noscript></div>
       <div id="save-line">@template.kit.cli(draft.command().line())</div>
     </form>

@@ -10,7 +10,7 @@
 @template.kit.page(visit = visit, title = "Policies", content = @`
 <div id="policies" data-live>
   <div class="head"><div><h1>${model.all().title()}</h1><p>When something is backed up, when the backup counts as good, and how long it is kept.</p></div>
-    <div class="row">@template.kit.cli("holdfast policy list")@template.actions.link(visit = visit, words = "policy add", label = "New policy")</div></div>
+    <div class="row">@template.kit.cli("holdfast policy list")@if(CommandRunner.may(visit, "policy add"))<a class="btn" href="/policies/new">New policy</a>@endif</div></div>
   @if(policies.all() > 0)
     <table><thead><tr><th>Policy</th><th>Backs up</th><th class="p2">Good when it is</th><th class="p3">Keeps</th><th class="num p2">Clients</th><th>Is it met?</th></tr></thead><tbody>
       @for(var policy : policies.rows())
@@ -21,7 +21,7 @@
     @template.setup.more(policies)
   @endif
 </div>
-@if(model.draft() != null)@template.setup.draft(visit, model.draft(), model.error())@endif
+@if(model.draft() != null)@template.setup.draft(visit, model.draft(), model.keep(), model.error())@endif
 <section class="block" id="groups" data-live aria-labelledby="groups-title"><header><h2 id="groups-title">Groups</h2><span class="soft">a client has its policy and schedule from its group</span><span>@template.actions.link(visit = visit, words = "group add", label = "New group")</span></header>
   @if(groups.all() == 0)<p class="soft">There is no group to show. A client needs one.</p>@else
     <table><thead><tr><th>Group</th><th>Policy</th><th class="p2">Schedule</th><th class="p3">Device</th><th class="num p2">Clients</th><th><span class="sr">Actions</span></th></tr></thead><tbody>

@@ -143,6 +143,11 @@ public record PolicyDraft(
         }
     }
 
+    /** The same, which cannot be saved because its fields make no rule. */
+    PolicyDraft refused(String why) {
+        return new PolicyDraft(name, clients, was, changes, null, why, 0, List.of());
+    }
+
     /** What stands in a field. */
     public String value(String key) {
         return changes.getOrDefault(key, was.getOrDefault(key, ""));

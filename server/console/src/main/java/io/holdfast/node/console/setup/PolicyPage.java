@@ -6,16 +6,20 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.node.console.actions.CommandForm;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Retention;
 import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,13 +29,29 @@ import org.jspecify.annotations.Nullable;
  * The model of the policy list and editor.
  *
  * @param draft absent where there is no policy
+ * @param keep the fields of the draft's retention
  * @param error why saving was not begun
  */
 public record PolicyPage(
-        PolicySummaries all, @Nullable PolicyDraft draft, @Nullable ApiException error) {
+        PolicySummaries all,
+        @Nullable PolicyDraft draft,
+        RetentionFields keep,
+        @Nullable ApiException error) {
+    private static final String RETENTION = "retention";
+
     static PolicyPage of(ConsoleRequest visit) {
+        // Not from the cache, so that a policy that was just added or saved is shown as it is.
+        List<ResourceView> policies =
+                visit.api().resources("policy").stream()
+                        .sorted(Comparator.comparing(ResourceView::name))
+                        .toList();
         PolicySummaries all =
-                PolicySummaries.of(type -> CommandForm.resources(visit, type), backups(visit));
+                PolicySummaries.of(
+                        type ->
+                                type.equals("policy")
+                                        ? policies
+                                        : CommandForm.resources(visit, type),
+                        backups(visit));
         String named = visit.field("policy");
         Optional<PolicySummaries.Policy> chosen =
                 all.policies().stream()
@@ -43,25 +63,36 @@ public record PolicyPage(
                     "There is no policy " + named + ".",
                     "See Policies.");
         }
+        if (chosen.isEmpty()) {
+            return new PolicyPage(all, null, RetentionFields.of(Retention.FOREVER), null);
+        }
+        ResourceView stored =
+                policies.stream()
+                        .filter(r -> r.name().equals(chosen.get().name()))
+                        .findFirst()
+                        .orElseThrow();
+        Optional<RetentionFields> sent = RetentionFields.sent(visit::field);
+        RetentionFields keep =
+                sent.orElseGet(() ->
+                        RetentionFields.of(PolicyResource.of(stored.toResource()).retention()));
+        String rule =
+                sent.isPresent() && keep.problem().isEmpty()
+                        ? keep.rule().toString()
+                        : visit.field(CommandForm.WAS + RETENTION);
         Map<String, String> changes =
-                CommandForm.changed(CommandFormSpec.find("policy set").orElseThrow(), visit::field);
+                CommandForm.changed(
+                        CommandFormSpec.find("policy set").orElseThrow(),
+                        key -> key.equals(RETENTION) ? rule : visit.field(key));
         changes.keySet().retainAll(PolicyDraft.KEYS);
+        PolicyDraft draft =
+                PolicyDraft.of(
+                        stored,
+                        chosen.get().clients(),
+                        changes,
+                        LocalDate.ofInstant(visit.now(), ZoneOffset.UTC),
+                        asked -> forecast(visit, asked));
         return new PolicyPage(
-                all,
-                chosen.flatMap(policy ->
-                                CommandForm.resources(visit, "policy").stream()
-                                        .filter(r -> r.name().equals(policy.name()))
-                                        .findFirst()
-                                        .map(stored ->
-                                                PolicyDraft.of(
-                                                        stored,
-                                                        policy.clients(),
-                                                        changes,
-                                                        LocalDate.ofInstant(
-                                                                visit.now(), ZoneOffset.UTC),
-                                                        asked -> forecast(visit, asked))))
-                        .orElse(null),
-                null);
+                all, keep.problem().isEmpty() ? draft : draft.refused(keep.problem()), keep, null);
     }
 
     private static ForecastView forecast(ConsoleRequest visit, Requests.Changes changes) {
@@ -103,7 +134,7 @@ public record PolicyPage(
                             ? "Saved, at the active site only"
                             : "Saved");
         } catch (ApiException e) {
-            return visit.page("setup/policies", new PolicyPage(page.all(), draft, e));
+            return visit.page("setup/policies", new PolicyPage(page.all(), draft, page.keep(), e));
         }
     }
 }

@@ -49,6 +49,16 @@ class SetupPageController {
         return StandInPage.add(visit, name, commands);
     }
 
+    @Get("/policies/new")
+    HttpResponse<?> newPolicy(ConsoleRequest visit) {
+        return visit.page("setup/newPolicy", NewPolicyPage.of(visit));
+    }
+
+    @Post("/policies/new")
+    HttpResponse<?> addPolicy(ConsoleRequest visit) {
+        return NewPolicyPage.add(visit, commands);
+    }
+
     @Get("/policies")
     HttpResponse<?> policies(ConsoleRequest visit) {
         return visit.page("setup/policies", PolicyPage.of(visit));
