@@ -80,6 +80,14 @@ abstract class ConsoleFixture {
         }
     }
 
+    void choosePassword(String link) {
+        browser.open(link);
+        browser.look("first-password");
+        browser.type("New password", PASSWORD);
+        browser.type("Repeat password", PASSWORD);
+        browser.press("Set it");
+    }
+
     void signIn(String user, String password) {
         browser.type("Name", user);
         browser.type("Password", password);

@@ -262,12 +262,4 @@ class ConsoleIT extends ConsoleFixture {
                 .isNotEmpty()
                 .allMatch(action -> action.matches("log in|.*(password|own account).*"));
     }
-
-    private void choosePassword(String link) {
-        browser.open(link);
-        browser.look("first-password");
-        browser.type("New password", PASSWORD);
-        browser.type("Repeat password", PASSWORD);
-        browser.press("Set it");
-    }
 }

@@ -1,0 +1,132 @@
+package io.holdfast.chaos.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+/** The pages for common tasks: a stand-in, retention and an alert. */
+class ConsoleTasksIT extends ConsoleFixture {
+    private static final String PASSPHRASE = "correct horse";
+
+    private final List<String> posted = new CopyOnWriteArrayList<>();
+
+    @Test
+    void commonTasksNeedNoCommand() throws Throwable {
+        HttpServer receiver =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        receiver.createContext(
+                "/",
+                exchange -> {
+                    boolean known = exchange.getRequestURI().getPath().equals("/hook");
+                    byte[] body = exchange.getRequestBody().readAllBytes();
+                    if (known) {
+                        posted.add(new String(body, StandardCharsets.UTF_8));
+                    }
+                    exchange.sendResponseHeaders(known ? 204 : 404, -1);
+                    exchange.close();
+                });
+        receiver.start();
+        try {
+            judged(() -> {
+                begin();
+                addAStandIn();
+                setRetention();
+                addAnAlert("http://127.0.0.1:" + receiver.getAddress().getPort());
+            });
+        } finally {
+            receiver.stop(0);
+        }
+    }
+
+    private void begin() throws Exception {
+        Path passphrase = Files.writeString(temp.resolve("passphrase"), PASSPHRASE + "\n");
+        JsonNode made =
+                holdfast(
+                        "init %s --name acme --local 127.66.6.1 --dr 127.66.7.1 --passphrase-file %s"
+                                .formatted(temp.resolve("cluster"), passphrase));
+        start("l1");
+        start("d1");
+        awaitStatus("\"SYNC\"");
+        awaitServed(made.get("link").asText(), "New password");
+        choosePassword(made.get("link").asText());
+        browser.await(browser.control("Add a client"));
+    }
+
+    private void addAStandIn() throws Exception {
+        Files.writeString(Files.createDirectory(temp.resolve("srv")).resolve("a"), "a");
+        holdfast(own("client add db1 --invite --address 127.66.6.2 --source @srv"));
+        browser.open("/clients/db1");
+        browser.press("Add a stand-in");
+        browser.await("Which machine replaces db1");
+        browser.look("stand-in-new");
+        browser.type("Address", "127.66.7.2");
+        browser.type("Passphrase", "wrong");
+        browser.press("Add the stand-in");
+        assertThat(browser.page.locator("main [role=alert]").innerText()).contains("passphrase");
+        assertThat(browser.field("Address").inputValue()).isEqualTo("127.66.7.2");
+        browser.look("stand-in-refused");
+        browser.type("Passphrase", PASSPHRASE);
+        browser.press("Add the stand-in");
+        browser.await("waits for its agent");
+        browser.look("stand-in-waits");
+        installation.paste(browser.page.locator("#agent-dr code").textContent(), "dr", 0);
+        browser.await("127.66.7.2 is the stand-in of db1");
+        browser.look("stand-in-joined");
+    }
+
+    private void setRetention() throws IOException {
+        browser.open("/policies");
+        browser.press("New policy");
+        browser.type("Name", "gold");
+        browser.field("Every backup for").fill("");
+        browser.press("Add the policy");
+        assertThat(browser.page.locator("#wrong").innerText()).contains("at least one number");
+        browser.look("policy-new-refused");
+        browser.type("Every backup for", "2");
+        browser.field("Unit").selectOption("weeks");
+        browser.press("Add the policy");
+        assertThat(browser.field("Every backup for").inputValue()).isEqualTo("14");
+        browser.type("Monthly", "12");
+        browser.await(browser.page.locator("#save-line").getByText("P14D, monthly 12"));
+        browser.look("policy-edited");
+        browser.press("Save");
+        assertThat(holdfast(own("policy show gold")).toString()).contains("P14D, monthly 12");
+    }
+
+    private void addAnAlert(String receiver) {
+        browser.open("/alerts");
+        browser.press("Add an alert");
+        browser.type("Name", "ops");
+        browser.type("To", "ops@example.org");
+        browser.type("From", "backup");
+        browser.type("Mail server", "127.0.0.1:2525");
+        browser.press("Save only");
+        assertThat(browser.page.locator("main [role=alert]").innerText()).contains("address");
+        assertThat(browser.field("To").inputValue()).isEqualTo("ops@example.org");
+        browser.look("alert-mail-refused");
+
+        browser.press("Webhook");
+        assertThat(browser.field("Mail server").count()).isZero();
+        browser.look("alert-webhook");
+        browser.type("Name", "ops");
+        browser.type("URL", receiver + "/mistyped");
+        browser.press("Save and test");
+        browser.await("2 of 2 nodes could not send the test");
+        browser.look("alert-test-failed");
+        browser.type("URL", receiver + "/hook");
+        browser.press("Save and test");
+        browser.await("Every node has sent the test");
+        assertThat(posted).filteredOn(body -> body.contains("only a test")).hasSize(2);
+        assertThat(browser.page.content()).doesNotContain(receiver);
+    }
+}
