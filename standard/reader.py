@@ -692,13 +692,36 @@ def open_public_key_slot(
 
 
 def open_recovery_slot(
-    slot: bytes, domain: UUID, passphrases: list[bytes]
+    slot: bytes, keyring: str | bytes, domain: UUID, passphrases: list[bytes]
 ) -> Key:
     check_slot(slot, 2, 4, domain)
+    if keyring and int.from_bytes(slot[56:60]) == 8:
+        passphrases = master_secrets(keyring, passphrases)
     secret = unseal_with_passphrase(
         passphrases, slot[40:68], slot[68:], slot[:68]
     )
     return private_key(secret[1 + secret[0]:])
+
+
+def master_secrets(text: str | bytes, passphrases: list[bytes]) -> list[bytes]:
+    """Opens a keyring. Its secrets then serve as passphrases."""
+    keyring = json.loads(text)
+    version = keyring["holdfastKeyring"]
+    require(version == 1, f"unknown keyring version {version}")
+
+    def opened(entry: Any, subject: str, candidates: list[bytes]) -> bytes:
+        slot = base64.b64decode(entry["slot"])
+        check_slot(slot, 2, 6, UUID(subject))
+        return unseal_with_passphrase(
+            candidates, slot[40:68], slot[68:], slot[:68]
+        )
+
+    secrets = keyring["secrets"]
+    for entry in keyring["passphrases"].values():
+        with suppress(Invalid):
+            current = opened(entry, secrets[0]["id"], passphrases)
+            return [opened(one, one["id"], [current]) for one in secrets]
+    raise Invalid("wrong passphrase")
 
 
 def checked_json(lines: list[bytes], marker: str) -> Any:
@@ -713,7 +736,15 @@ def checked_json(lines: list[bytes], marker: str) -> Any:
     return fields
 
 
-def open_cluster_key(mbr: bytes, passphrases: list[bytes]) -> Key:
+def pem_block(text: str, label: str) -> bytes:
+    found = re.search(f"-----BEGIN {label}-----([^-]*)", text)
+    return base64.b64decode(found[1]) if found else b""
+
+
+def open_cluster_key(
+    mbr: bytes, passphrases: list[bytes]
+) -> tuple[Key, bytes]:
+    """Returns the key, and the MBR's keyring if it has one."""
     lines = mbr.split(b"\n")
     cluster = UUID(str(checked_json(lines, "holdfastMbr")["cluster"]))
     require(
@@ -725,9 +756,10 @@ def open_cluster_key(mbr: bytes, passphrases: list[bytes]) -> Key:
         checksum.decode() == sha256(text).hex(), "the keys line is damaged"
     )
     keys = json.loads(text)
-    sealed = base64.b64decode(
-        re.sub("-----.*?-----", "", keys["issuer"]["ca/key.sealed"])
-    )
+    sealed = pem_block(keys["issuer"]["ca/key.sealed"], "HOLDFAST SEALED KEY")
+    keyring = pem_block(keys["issuer"]["ca/key.sealed"], "HOLDFAST KEYRING")
+    if keyring:
+        passphrases = master_secrets(keyring, passphrases)
     require(sealed[:4] == b"HFSK", "not a sealed issuer key")
     issuer_key = private_key(
         unseal_with_passphrase(
@@ -747,7 +779,7 @@ def open_cluster_key(mbr: bytes, passphrases: list[bytes]) -> Key:
         )
     except InvalidSignature:
         raise Invalid("the signature is wrong") from None
-    return cluster_key
+    return cluster_key, keyring
 
 
 def record_key(header: bytes, cluster_key: Key) -> bytes:
@@ -787,9 +819,9 @@ def recovery_slot(
     mbr: Path | None,
     domain: UUID,
     passphrases: list[bytes],
-) -> bytes:
-    """Finds a domain's sealed recovery key in a copy of KEYS, or else by way
-    of the MBR and RECORD."""
+) -> tuple[bytes, str | bytes]:
+    """Finds a domain's sealed recovery key, and the keyring if there is one,
+    in a copy of KEYS, or else by way of the MBR and RECORD."""
 
     def existing(*patterns: str) -> list[Path]:
         return [
@@ -806,23 +838,21 @@ def recovery_slot(
         "KEYS", "packs/KEYS", "KEYS.unread-*", "packs/KEYS.unread-*"
     ):
         with reported(path, warning):
-            slots = checked_json(
-                path.read_bytes().split(b"\n"), "holdfastKeys"
-            )["recoveryKeys"]
-            if str(domain) in slots:
-                return base64.b64decode(slots[str(domain)])
+            keys = checked_json(path.read_bytes().split(b"\n"), "holdfastKeys")
+            if slot := keys["recoveryKeys"].get(str(domain)):
+                return base64.b64decode(slot), keys.get("keyring", "")
     if mbr is None:
         raise Invalid(
             f"no file KEYS has the recovery key of domain {domain}; name a"
             " node's mbr.json with --mbr"
         )
     with reported(mbr, fail):
-        cluster_key = open_cluster_key(mbr.read_bytes(), passphrases)
+        cluster_key, keyring = open_cluster_key(mbr.read_bytes(), passphrases)
     for path in existing("RECORD", "RECORD.before"):
         with reported(path, warning):
             slots = recovery_slots_in_record(path.read_bytes(), cluster_key)
             if str(domain) in slots:
-                return base64.b64decode(slots[str(domain)])
+                return base64.b64decode(slots[str(domain)]), keyring
     raise Invalid(
         f"no file KEYS or RECORD has the recovery key of domain {domain}"
     )
@@ -1218,7 +1248,7 @@ def restore_backup(
         raise Invalid(f"there is no backup {backup}; `list` shows the ids")
     domain = piece.frame.domain
     recovery_key = open_recovery_slot(
-        recovery_slot(folders, mbr, domain, passphrases), domain, passphrases
+        *recovery_slot(folders, mbr, domain, passphrases), domain, passphrases
     )
     top = root_entry(frames, open_root(piece, recovery_key))
     if os.geteuid() != 0:

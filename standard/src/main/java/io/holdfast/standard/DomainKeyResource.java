@@ -21,7 +21,10 @@ import java.util.UUID;
 public record DomainKeyResource(
         String name, UUID domain, int keyEpoch, SortedMap<String, byte[]> slots) {
     private static final String SLOT = "slot.";
-    private static final int MAX_SLOT_BYTES = 4096;
+    private static final int MAX_SLOT_BYTES = 1 << 16;
+
+    /** The slot with the member CA's signature, which a key needs to replace another. */
+    public static final String SIGNATURE = "signature";
 
     /** Copies the map and checks every field. */
     public DomainKeyResource {
@@ -43,6 +46,19 @@ public record DomainKeyResource(
     public static DomainKeyResource of(
             String name, UUID domain, int keyEpoch, Map<String, byte[]> slots) {
         return new DomainKeyResource(name, domain, keyEpoch, new TreeMap<>(slots));
+    }
+
+    /** Whether a resource is a domain key that carries a {@link #SIGNATURE}, valid or not. */
+    public static boolean hasSignature(Resource resource) {
+        return resource.type() == Resource.Type.DOMAIN_KEY
+                && resource.info().containsKey(SLOT + SIGNATURE);
+    }
+
+    /** The same with a slot added, or replaced. */
+    public DomainKeyResource withSlot(String slot, byte[] sealed) {
+        SortedMap<String, byte[]> next = new TreeMap<>(slots);
+        next.put(slot, sealed);
+        return new DomainKeyResource(name, domain, keyEpoch, next);
     }
 
     /** Reads a resource. @throws FormatException naming the resource and the key, never a slot */

@@ -10,8 +10,8 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.AgentFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.EscrowedClientSecrets;
-import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
@@ -61,14 +61,15 @@ final class AgentEnroller {
         }
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
-            return DomainEnrolmentKey.of(key.domain(), UnlockedDomainKeys.open(key, passphrase));
+            return DomainEnrolmentKey.of(
+                    key.domain(), KeyCommand.opener(cluster, passphrase).open(key));
         } catch (WrongPassphrase e) {
             throw new CliException(
                     ExitCode.FAILED,
                     "The passphrase does not open domain key "
                             + domainKey.name()
                             + "; no client was added or moved.",
-                    "Use the passphrase that init was given.");
+                    "Use a current passphrase of the cluster.");
         } finally {
             Arrays.fill(passphrase, '\0');
         }
@@ -115,21 +116,17 @@ final class AgentEnroller {
                 new DedupDomainAssigner(cluster, null).key(ClientResource.of(client).domainKey());
         DomainKeyResource key = DomainKeyResource.of(domainKey);
         try {
+            DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
             List<RecoveryKey> former = new ArrayList<>();
             for (ResourceView view :
                     cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
                 DomainKeyResource other = DomainKeyResource.of(view.toResource());
                 if (DedupDomainMoveFields.hasLeft(client, other.domain())) {
-                    former.add(UnlockedDomainKeys.open(other, passphrase).recoveryKey());
+                    former.add(keys.open(other).recoveryKey());
                 }
             }
             return EscrowedClientSecrets.open(
-                    client,
-                    key.domain(),
-                    UnlockedDomainKeys.open(key, passphrase),
-                    former,
-                    rotate,
-                    new SecureRandom());
+                    client, key.domain(), keys.open(key), former, rotate, new SecureRandom());
         } catch (WrongPassphrase e) {
             throw new CliException(
                     ExitCode.FAILED,
@@ -138,7 +135,7 @@ final class AgentEnroller {
                             + "; "
                             + otherwise
                             + ".",
-                    "Use the passphrase that init was given.");
+                    "Use a current passphrase of the cluster.");
         }
     }
 

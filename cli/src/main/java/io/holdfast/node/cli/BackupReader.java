@@ -150,7 +150,7 @@ final class BackupReader implements Closeable {
                         "The passphrase does not open the backups of client "
                                 + header.record().clientName()
                                 + "; nothing was read.",
-                        "Use the passphrase that init was given.");
+                        "Use a current passphrase of the cluster.");
             }
             keys.put(header.domain(), key);
         }

@@ -94,9 +94,12 @@ final class CertificatesCommand extends ApiCommand {
                             spec.commandLine().getErr(),
                             options.json());
             OperatorContext context = options.context();
-            CertificateAuthority issuer = members.open(context.clusterDir());
-            Duration life = Duration.ofDays(days);
             TlsMaterial own = TlsMaterial.load(context.identity());
+            CertificateAuthority issuer;
+            try (ClusterClient cluster = new ClusterClient(context, own, output::note)) {
+                issuer = members.open(cluster);
+            }
+            Duration life = Duration.ofDays(days);
             if (InServerCommandRunner.isCurrent()) {
                 output.note("Your own certificate belongs to your account, and is unchanged.");
             } else {

@@ -8,8 +8,8 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.ReadGrantInputs;
-import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.DomainKeyResource;
 import java.io.IOException;
 import java.util.Base64;
@@ -90,8 +90,9 @@ final class ClusterBackups implements BackupSource {
     @Override
     public synchronized RecoveryKey unlock(UUID domain, char[] passphrase)
             throws IOException, WrongPassphrase {
+        List<DomainKeyResource> all = cluster.read(ReadGrantInputs::domains);
         DomainKeyResource key =
-                cluster.read(ReadGrantInputs::domains).stream()
+                all.stream()
                         .filter(one -> one.domain().equals(domain))
                         .findFirst()
                         .orElseThrow(() ->
@@ -99,7 +100,7 @@ final class ClusterBackups implements BackupSource {
                                         ExitCode.FAILED,
                                         "The cluster shows no key of dedup domain " + domain + ".",
                                         "Ask an administrator, or see: holdfast status."));
-        return UnlockedDomainKeys.open(key, passphrase).recoveryKey();
+        return DomainKeyOpener.of(all, passphrase).open(key).recoveryKey();
     }
 
     @Override

@@ -247,6 +247,9 @@ final class ClusterClient implements AutoCloseable {
                 .forEach(this::learn);
         leader = seen.stream().limit(1).filter(NodeHealth::writable).findFirst().orElse(null);
         lookedNanos = System.nanoTime();
+        if (leader != null) {
+            OperatorKeyringFiles.follow(context, leader, notes);
+        }
         return seen;
     }
 

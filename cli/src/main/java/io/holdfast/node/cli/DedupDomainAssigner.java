@@ -7,6 +7,7 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;
@@ -112,11 +113,11 @@ final class DedupDomainAssigner {
             requireAdministrator("create a dedup domain");
             char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
+                DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
                 var _ =
                         KeyCommand.open(
-                                DomainKeyResource.of(key(ClusterFolderCreator.DOMAIN_KEY)),
-                                passphrase);
-                var _ = KeyCommand.make(cluster, name, passphrase);
+                                DomainKeyResource.of(key(ClusterFolderCreator.DOMAIN_KEY)), keys);
+                var _ = KeyCommand.make(cluster, name, keys);
                 return;
             } finally {
                 Arrays.fill(passphrase, '\0');

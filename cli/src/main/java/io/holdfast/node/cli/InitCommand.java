@@ -237,7 +237,7 @@ final class InitCommand implements Callable<Integer> {
         text.append("\nMove offline: ").append(ClusterFolderLayout.rootAuthority(folder));
         text.append(", to a safe place, and delete it here: daily operation does not need it.");
         text.append(
-                "\nKeep safe: the passphrase. It decrypts every backup, and cannot be changed or recovered.\n");
+                "\nKeep safe: the passphrase. It decrypts every backup, and cannot be recovered.\n");
         text.append("Keep off-site, away from the passphrase: a copy of ")
                 .append(folder.resolve("mbr.json"))
                 .append(

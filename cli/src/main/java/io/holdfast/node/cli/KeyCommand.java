@@ -5,6 +5,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
@@ -24,13 +25,16 @@ import picocli.CommandLine.Parameters;
 /** The keys of dedup domains. No command shows a secret, sealed or not. */
 @Command(
         name = "key",
-        description = "Keys of dedup domains: clients with the same key share deduplicated data.",
+        description =
+                "Passphrases, and the keys of dedup domains: clients with the same key share deduplicated data.",
         subcommands = {
             KeyCommand.Add.class,
             KeyCommand.Listing.class,
             KeyCommand.Show.class,
             KeyCommand.Check.class,
-            KeyCommand.Remove.class
+            KeyCommand.Remove.class,
+            PassphraseCommand.Passwd.class,
+            PassphraseCommand.class
         },
         footer = {"", "Example: holdfast key list"})
 final class KeyCommand {
@@ -42,7 +46,7 @@ final class KeyCommand {
      */
     private record Shown(String name, UUID domain, List<String> clients, boolean share) {}
 
-    private static List<ResourceView> all(ClusterClient cluster) {
+    static List<ResourceView> all(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
     }
 
@@ -92,27 +96,38 @@ final class KeyCommand {
         return table.toString();
     }
 
-    static UnlockedDomainKeys open(DomainKeyResource key, char[] passphrase) throws IOException {
+    static List<DomainKeyResource> keys(List<ResourceView> views) {
+        return views.stream().map(view -> DomainKeyResource.of(view.toResource())).toList();
+    }
+
+    /** What opens this cluster's keys. The caller wipes the passphrase. */
+    static DomainKeyOpener opener(ClusterClient cluster, char[] passphrase) {
+        return DomainKeyOpener.of(keys(all(cluster)), passphrase);
+    }
+
+    static UnlockedDomainKeys open(DomainKeyResource key, DomainKeyOpener keys) throws IOException {
         try {
-            return UnlockedDomainKeys.open(key, passphrase);
+            return keys.open(key);
         } catch (WrongPassphrase e) {
             throw new CliException(
                     ExitCode.FAILED,
                     "The passphrase does not open key " + key.name() + "; nothing was changed.",
-                    "Use the passphrase that init was given.");
+                    "Use a current passphrase of the cluster.");
         }
     }
 
     /** Makes a key, and gives this operator a share of it. The passphrase must have been checked. */
-    static Saved<ResourceView> make(ClusterClient cluster, String name, char[] passphrase)
+    static Saved<ResourceView> make(ClusterClient cluster, String name, DomainKeyOpener keys)
             throws IOException {
-        DomainKeyResource key =
-                UnlockedDomainKeys.create(
-                        name, JobCommandSupport.newId(), passphrase, new SecureRandom());
+        DomainKeyResource key;
+        try {
+            key = keys.create(name, JobCommandSupport.newId(), new SecureRandom());
+        } catch (WrongPassphrase e) {
+            throw new IllegalStateException("The passphrase was not checked", e);
+        }
         ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
         // First the share: one without its key harms nobody.
-        DomainEnrolmentKey.of(key.domain(), open(key, passphrase))
-                .save(cluster.context().identity());
+        DomainEnrolmentKey.of(key.domain(), open(key, keys)).save(cluster.context().identity());
         return cluster.write(api -> api.putResource(resource));
     }
 
@@ -121,7 +136,7 @@ final class KeyCommand {
         @Option(
                 names = "--passphrase-file",
                 paramLabel = "FILE",
-                description = "First line: the passphrase that init was given. Default: ask.")
+                description = "First line: the passphrase. Default: ask.")
         private @Nullable Path file;
 
         @Override
@@ -129,10 +144,11 @@ final class KeyCommand {
             char[] passphrase = PassphraseReader.read(file, false);
             try {
                 List<ResourceView> keys = all(cluster);
-                for (ResourceView key : keys) {
-                    var _ = open(DomainKeyResource.of(key.toResource()), passphrase);
+                DomainKeyOpener opener = DomainKeyOpener.of(keys(keys), passphrase);
+                for (DomainKeyResource key : keys(keys)) {
+                    var _ = open(key, opener);
                 }
-                run(cluster, output, keys.stream().map(ResourceView::name).toList(), passphrase);
+                run(cluster, output, keys.stream().map(ResourceView::name).toList(), opener);
                 return ExitCode.DONE;
             } finally {
                 Arrays.fill(passphrase, '\0');
@@ -141,7 +157,10 @@ final class KeyCommand {
 
         /** @param keys names of all keys; the passphrase has opened each */
         abstract void run(
-                ClusterClient cluster, CommandOutput output, List<String> keys, char[] passphrase)
+                ClusterClient cluster,
+                CommandOutput output,
+                List<String> keys,
+                DomainKeyOpener opener)
                 throws IOException;
     }
 
@@ -158,7 +177,11 @@ final class KeyCommand {
         private String name = "";
 
         @Override
-        void run(ClusterClient cluster, CommandOutput output, List<String> keys, char[] passphrase)
+        void run(
+                ClusterClient cluster,
+                CommandOutput output,
+                List<String> keys,
+                DomainKeyOpener opener)
                 throws IOException {
             if (keys.contains(name)) {
                 throw new CliException(
@@ -166,7 +189,7 @@ final class KeyCommand {
                         "Key " + name + " already exists; nothing was changed.",
                         "Choose another name.");
             }
-            Saved<ResourceView> saved = make(cluster, name, passphrase);
+            Saved<ResourceView> saved = make(cluster, name, opener);
             UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
             output.saved(
                     saved.with(new Shown(name, domain, List.of(), true)),
@@ -218,7 +241,10 @@ final class KeyCommand {
     static final class Check extends WithPassphrase {
         @Override
         void run(
-                ClusterClient cluster, CommandOutput output, List<String> keys, char[] passphrase) {
+                ClusterClient cluster,
+                CommandOutput output,
+                List<String> keys,
+                DomainKeyOpener opener) {
             if (keys.isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED, "There are no keys to check.", "See: holdfast status.");

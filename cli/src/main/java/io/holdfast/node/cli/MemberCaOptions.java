@@ -38,7 +38,13 @@ final class MemberCaOptions {
         return EscrowedFiles.issuer(clusterDir(ofContext));
     }
 
-    /** Asks for the passphrase and opens the issuer. */
+    /** Asks for the passphrase and opens the issuer, once the operator's folder has the cluster's current passphrases. */
+    CertificateAuthority open(ClusterClient cluster) throws IOException {
+        var _ = cluster.look(cluster.context().nodes());
+        return open(cluster.context().clusterDir());
+    }
+
+    /** The same with the folder as it is. */
     CertificateAuthority open(Path ofContext) throws IOException {
         Path folder = ClusterFolderLayout.members(clusterDir(ofContext));
         UnreadableFileExplainer.requireReadable(folder);
@@ -65,7 +71,7 @@ final class MemberCaOptions {
             throw new CliException(
                     ExitCode.FAILED,
                     "The passphrase does not open the issuer in " + folder + "; nothing was done.",
-                    "Use the passphrase that init was given.");
+                    "Use a current passphrase of the cluster.");
         }
     }
 }

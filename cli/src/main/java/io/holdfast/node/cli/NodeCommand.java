@@ -181,7 +181,7 @@ final class NodeCommand {
                                 node,
                                 Site.ofWord(member.site()),
                                 Endpoint.parse(member.address()).host(),
-                                members.open(dir),
+                                members.open(cluster),
                                 members.sealed(dir),
                                 neverRan);
                 output.saved(invited, invited.result().text());
@@ -197,7 +197,7 @@ final class NodeCommand {
             }
             List<Path> written =
                     new NodeCredentialIssuer(
-                                    members.open(dir),
+                                    members.open(cluster),
                                     RevokeSupport.known(cluster),
                                     InstantSource.system())
                             .again(file);

@@ -137,7 +137,7 @@ final class OperatorCommand {
             }
             Path dir = members.clusterDir(context.clusterDir());
             Path home = folder;
-            CertificateAuthority issuer = members.open(context.clusterDir()).giving(rights);
+            CertificateAuthority issuer = members.open(cluster).giving(rights);
             UUID id = before.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             if (home == null) {
                 Saved<JoinShellSnippet> invited =

@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
@@ -105,10 +106,11 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         brief,
                         EscrowedFiles.issuer(rescue.home()));
         Path identity = OperatorContext.read(context).identity();
+        DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
         for (ResourceView view :
                 cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
             DomainKeyResource key = DomainKeyResource.of(view.toResource());
-            DomainEnrolmentKey.of(key.domain(), KeyCommand.open(key, passphrase)).save(identity);
+            DomainEnrolmentKey.of(key.domain(), KeyCommand.open(key, keys)).save(identity);
         }
         MemberCredentials full =
                 rescue.members()

@@ -254,8 +254,7 @@ final class OwnerCommand {
             CertificateAuthority issuer =
                     off
                             ? null
-                            : members.open(cluster.context().clusterDir())
-                                    .giving(Rights.of(Rights.Role.RESTORE_OPERATOR));
+                            : members.open(cluster).giving(Rights.of(Rights.Role.RESTORE_OPERATOR));
             Map<String, List<String>> done = new TreeMap<>();
             Saved<?> saved = null;
             for (ResourceView owner : owners) {

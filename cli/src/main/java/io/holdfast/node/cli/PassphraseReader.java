@@ -29,9 +29,20 @@ final class PassphraseReader {
      * @param isNew whether it is to seal a new cluster
      */
     static char[] read(@Nullable Path file, boolean isNew) throws IOException {
+        return read(file, isNew, "Passphrase: ", "--passphrase-file");
+    }
+
+    /** The same for a passphrase that is to be set in a running cluster. */
+    static char[] readNew(@Nullable Path file) throws IOException {
+        return read(file, true, "New passphrase: ", "--new-passphrase-file");
+    }
+
+    private static char[] read(@Nullable Path file, boolean isNew, String question, String option)
+            throws IOException {
         byte[] bytes =
                 file == null
-                        ? new String(prompt(isNew)).getBytes(StandardCharsets.UTF_8)
+                        ? new String(prompt(isNew, question, option))
+                                .getBytes(StandardCharsets.UTF_8)
                         : contents(file);
         String line = TextFiles.firstLine(bytes);
         String asBefore = firstLineAsUtf8(bytes);
@@ -42,7 +53,7 @@ final class PassphraseReader {
                     "The passphrase has fewer than " + MIN_CHARS + " characters.",
                     isNew
                             ? "Choose a longer one: it opens every backup."
-                            : "Use the passphrase that init was given.");
+                            : "Use a current passphrase of the cluster.");
         }
         String visible = Letters.normal(line, Normalizer.Form.NFC).stripTrailing();
         return Stream.concat(
@@ -89,7 +100,7 @@ final class PassphraseReader {
         return Files.readAllBytes(file);
     }
 
-    private static char[] prompt(boolean twice) {
+    private static char[] prompt(boolean twice, String question, String option) {
         Terminal terminal =
                 Terminal.find()
                         .orElseThrow(() ->
@@ -97,8 +108,8 @@ final class PassphraseReader {
                                         ExitCode.USAGE,
                                         "A passphrase is needed, and there is no terminal"
                                                 + " to ask at.",
-                                        "Use --passphrase-file FILE."));
-        char[] one = terminal.readPassword("Passphrase: ");
+                                        "Use " + option + " FILE."));
+        char[] one = terminal.readPassword(question);
         char[] two = twice ? terminal.readPassword("Again: ") : one;
         if (one == null || two == null || !Arrays.equals(one, two)) {
             throw new CliException(ExitCode.USAGE, "The two passphrases differ.", "Try again.");

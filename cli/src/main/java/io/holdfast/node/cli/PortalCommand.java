@@ -172,7 +172,7 @@ final class PortalCommand implements Callable<Integer> {
                         "Name a new one with --folder.");
             }
             MemberCredentials own =
-                    members.open(cluster.context().clusterDir())
+                    members.open(cluster)
                             .enrol(
                                     PeerIdentity.PORTAL,
                                     name,

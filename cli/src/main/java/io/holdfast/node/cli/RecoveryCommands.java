@@ -75,7 +75,7 @@ final class RecoveryCommands {
         @Option(
                 names = "--passphrase-file",
                 paramLabel = "FILE",
-                description = "First line: the passphrase that init was given. Default: ask.")
+                description = "First line: the passphrase. Default: ask.")
         private @Nullable Path passphraseFile;
 
         /** @param store that the command will read; one of format 1 is refused first */
@@ -106,7 +106,7 @@ final class RecoveryCommands {
                 throw new CliException(
                         ExitCode.FAILED,
                         "The passphrase does not open the keys in " + from + "; nothing was done.",
-                        "Use the passphrase that init was given.");
+                        "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy.");
             } finally {
                 Arrays.fill(passphrase, '\0');
             }

@@ -122,7 +122,7 @@ final class SiteCommand {
                                     + added.word());
                 }
             }
-            CertificateAuthority issuer = members.open(dir);
+            CertificateAuthority issuer = members.open(cluster);
             EscrowedFiles sealed = members.sealed(dir);
             InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
             Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(added.word(), names));

@@ -74,7 +74,7 @@ final class StorageNodeCommands {
             InitCommand.requireHosts("--host", List.of(host), "");
             String name = Endpoint.ofHost(host).host();
             Path dir = members.clusterDir(cluster.context().clusterDir());
-            CertificateAuthority issuer = members.open(dir);
+            CertificateAuthority issuer = members.open(cluster);
             EscrowedFiles sealed = members.sealed(dir);
             InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
             Saved<?> saved =

@@ -15,6 +15,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.extract.StoreSet;
 import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.standard.CatalogRecord;
@@ -183,11 +184,11 @@ final class StoreBackups implements BackupSource {
     @Override
     public RecoveryKey unlock(UUID domain, char[] passphrase) throws IOException, WrongPassphrase {
         for (Path folder : folders) {
-            Optional<byte[]> sealed =
-                    StoreKeysFile.read(folder, output::note)
-                            .flatMap(keys -> keys.recoveryKey(domain));
+            Optional<StoreKeysFile> file = StoreKeysFile.read(folder, output::note);
+            Optional<byte[]> sealed = file.flatMap(keys -> keys.recoveryKey(domain));
             if (sealed.isPresent()) {
-                return RecoveryKey.open(domain, sealed.get(), passphrase);
+                return new DomainKeyOpener(file.flatMap(StoreKeysFile::keyring), passphrase)
+                        .recoveryKey(domain, sealed.get());
             }
         }
         if (mbr == null) {

@@ -83,7 +83,7 @@ final class TokenCommand {
                     accounts.fresh(
                             account(name),
                             Optional.empty(),
-                            members.open(cluster.context().clusterDir()).giving(rights),
+                            members.open(cluster).giving(rights),
                             life);
             SecureRandom random = new SecureRandom();
             AccountToken pass = new AccountToken(fresh.account().id(), SealingKey.random(random));

@@ -184,8 +184,7 @@ final class UserCommand {
             OperatorCommand.noteEmptyScopes(cluster, rights, output);
             AccountSupport accounts = new AccountSupport(cluster);
             accounts.requireFree(name);
-            CertificateAuthority issuer =
-                    members.open(cluster.context().clusterDir()).giving(rights);
+            CertificateAuthority issuer = members.open(cluster).giving(rights);
             return opening.give(
                     accounts.fresh(
                             name, Optional.empty(), issuer, ClusterFolderCreator.MEMBER_VALIDITY),
@@ -235,7 +234,7 @@ final class UserCommand {
                                     .toList(),
                             "user",
                             name);
-            CertificateAuthority opened = members.open(cluster.context().clusterDir());
+            CertificateAuthority opened = members.open(cluster);
             CertificateAuthority issuer =
                     opened.giving(
                             wanted.orElseGet(() ->

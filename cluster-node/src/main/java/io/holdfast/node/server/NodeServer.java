@@ -292,8 +292,7 @@ final class NodeServer implements AutoCloseable {
 
         // Bytes and catalog.
         StorageWiring storage =
-                new StorageWiring(
-                        config, started::add, log, guard, mbrFile::current, alarms, clock);
+                new StorageWiring(config, started::add, log, guard, mbrFile, alarms, clock);
         storage.open(ownStore, raft, events, revocations);
         Optional<FolderChunkStore> folder = storage.folder();
         Optional<ChunkStore> store = folder.map(s -> s);
@@ -477,7 +476,7 @@ final class NodeServer implements AutoCloseable {
                         collector,
                         clock);
         own(status::close);
-        status.bind(controller);
+        status.bind(controller, storage.keyring()::onDisk);
         RehearsalRunner rehearsals =
                 new RehearsalRunner(
                         config,

@@ -7,6 +7,8 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.MasterBackupRecordFile;
+import io.holdfast.node.state.NodeKeyringFiles;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -43,6 +45,7 @@ final class StorageWiring {
     private final RaftClusterStateStore log;
     private final EpochGuard guard;
     private final Supplier<Mbr> mbr;
+    private final NodeKeyringFiles keyring;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
 
@@ -59,7 +62,7 @@ final class StorageWiring {
             Consumer<AutoCloseable> started,
             RaftClusterStateStore log,
             EpochGuard guard,
-            Supplier<Mbr> mbr,
+            MasterBackupRecordFile mbrFile,
             SecurityAlarmSink alarms,
             InstantSource clock) {
         this.config = config;
@@ -67,12 +70,13 @@ final class StorageWiring {
         this.data = new ChunkStoreServer(config, started);
         this.log = log;
         this.guard = guard;
-        this.mbr = mbr;
+        this.mbr = mbrFile::current;
+        this.keyring = new NodeKeyringFiles(config, mbrFile, log::lineage);
         this.alarms = alarms;
         this.clock = clock;
     }
 
-    /** Opens the store, and keeps a copy of the cluster state in it. */
+    /** Opens the store, and keeps a copy of the cluster state in it, and the node's keyring up to date. */
     void open(
             NodeStoreBinding ownStore,
             RaftHost raft,
@@ -80,6 +84,8 @@ final class StorageWiring {
             RevocationList revocations)
             throws IOException, ConfigException {
         folder = data.openStore(ownStore);
+        events.to(keyring); // before the store's listener, which copies the MBR file
+        keyring.follow(log.state());
         copying = data.copyRecord(raft, log, guard, events);
         if (folder.isPresent()) {
             tls = Optional.of(TlsMaterial.load(config.storageIdentity().orElseThrow()));
@@ -174,6 +180,10 @@ final class StorageWiring {
     void start(IdleBackoff backoff) {
         care.ifPresent(StoreRepairService::start);
         begin.accept(backoff);
+    }
+
+    NodeKeyringFiles keyring() {
+        return keyring;
     }
 
     Optional<ClientBudgets> budgets() {

@@ -17,6 +17,7 @@ import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.DedupDomainMoveSender;
 import io.holdfast.node.state.IdleBackoff;
@@ -26,6 +27,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.NodeAddress;
@@ -456,6 +458,11 @@ public final class CertificateManager implements AutoCloseable {
                         "Node " + config.node() + " has no issuer of agents",
                         "Ask a node of another site, or enrol this one again: holdfast node enrol "
                                 + config.node()));
+    }
+
+    /** Whether the cluster's member CA has signed a domain key. */
+    boolean isSigned(DomainKeyResource key) {
+        return KeyringSlots.isSigned(key, tls.root(), revocations);
     }
 
     /** Takes those that are for this node. @return whose */

@@ -142,7 +142,7 @@ public final class NodeApiService implements CoreApi {
         this.alerts = alerts;
         this.certificates = certificates;
         this.pieces = new PieceService(this::lookup, peers, marker, status);
-        this.resources = new ResourceService(log, gc, pieces::need, clock);
+        this.resources = new ResourceService(log, gc, pieces::need, certificates::isSigned, clock);
         this.work =
                 new JobService(
                         this::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
@@ -510,6 +510,7 @@ public final class NodeApiService implements CoreApi {
                     Optional<StateCommand> write =
                             ReturnedSiteViews.write(log.state(), item, request.oursVersion());
                     if (write.isPresent()) {
+                        resources.requireKeyRules(write.get());
                         log.submit(write.get());
                         log.submit(
                                 new StateCommand.AuditNote(

@@ -9,7 +9,9 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.init.DomainKeyRules;
 import io.holdfast.node.init.Invitation;
+import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.retention.GcCoordinator;
@@ -55,6 +57,7 @@ final class ResourceService {
     private final RaftClusterStateStore log;
     private final GcCoordinator gc;
     private final Predicate<Resource> hasPieces;
+    private final Predicate<DomainKeyResource> isSigned;
     private final InstantSource clock;
 
     /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
@@ -62,7 +65,9 @@ final class ResourceService {
             RaftClusterStateStore log,
             GcCoordinator gc,
             Predicate<Resource> hasPieces,
+            Predicate<DomainKeyResource> isSigned,
             InstantSource clock) {
+        this.isSigned = isSigned;
         this.log = log;
         this.gc = gc;
         this.hasPieces = hasPieces;
@@ -100,6 +105,7 @@ final class ResourceService {
         Resource resource = checked(view);
         requireOwnAddress(log.state(), resource);
         requireOwnSyntax(log.state(), resource);
+        requireKeyRules(log.state(), resource);
         if (resource.type() == Resource.Type.DEVICE) {
             PoolQueries.requirePossible(StateQueries.in(log.state()), DeviceResource.of(resource));
         }
@@ -132,6 +138,42 @@ final class ResourceService {
                                 .formatted(resource.name(), other.resource().name(), address),
                         "A node serves one catalog; name another node. See: holdfast catalog list");
             }
+        }
+    }
+
+    /** For a write that does not come through this class. */
+    void requireKeyRules(StateCommand command) {
+        if (command instanceof StateCommand.PutResource put) {
+            requireKeyRules(log.state(), put.resource());
+        }
+    }
+
+    private void requireKeyRules(ClusterState state, Resource resource) {
+        if (resource.type() != Resource.Type.DOMAIN_KEY) {
+            return;
+        }
+        Optional<String> refusal;
+        try {
+            refusal =
+                    DomainKeyRules.refusal(
+                            stored(state, resource.id())
+                                    .filter(old -> old.type() == resource.type())
+                                    .map(DomainKeyResource::of),
+                            DomainKeyResource.of(resource),
+                            state.resources(Resource.Type.DOMAIN_KEY).stream()
+                                    .map(VersionedResource::resource)
+                                    .filter(other -> !other.id().equals(resource.id()))
+                                    .map(DomainKeyResource::of)
+                                    .toList(),
+                            isSigned);
+        } catch (FormatException e) {
+            refusal = Optional.of(String.valueOf(e.getMessage()));
+        }
+        if (refusal.isPresent()) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Refused key '" + resource.name() + "': " + refusal.get(),
+                    "Repeat the command; see: holdfast key --help");
         }
     }
 
@@ -249,7 +291,7 @@ final class ResourceService {
         requireNoPieces(id);
         stored(log.state(), id)
                 .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
-                .ifPresent(this::requireNoFormerClient);
+                .ifPresent(this::requireUnneededKey);
         stored(log.state(), id).ifPresent(ResourceService::requireNotTheLeaders);
         if (RestoreTestVerdicts.isEvidence(log.state(), id)) {
             throw new ApiException(
@@ -259,7 +301,13 @@ final class ResourceService {
         }
     }
 
-    private void requireNoFormerClient(Resource key) {
+    private void requireUnneededKey(Resource key) {
+        if (KeyringSlots.keyring(DomainKeyResource.of(key)).isPresent()) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Refused: key '" + key.name() + "' cannot be removed: it holds the passphrases",
+                    "See: holdfast key passphrase list");
+        }
         UUID domain = DomainKeyResource.of(key).domain();
         for (VersionedResource client : log.state().resources(Resource.Type.CLIENT)) {
             if (DedupDomainMoveFields.hasLeft(client.resource(), domain)) {
@@ -368,6 +416,7 @@ final class ResourceService {
                 Resource next = checked(view);
                 requireOwnAddress(trial.state(), next);
                 requireOwnSyntax(now, next);
+                requireKeyRules(trial.state(), next);
                 trial.take(what, new StateCommand.PutResource(next, view.version()), refused);
             } catch (ApiException e) {
                 refused.add(

@@ -69,6 +69,7 @@ public final class StatusService {
     private final Supplier<Mbr> mbr;
     private final HealthCollector collector;
     private final InstantSource clock;
+    private volatile Supplier<Optional<String>> keyring = Optional::empty;
     private final ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor();
     private @Nullable SiteStateMachineDriver controller;
 
@@ -97,7 +98,10 @@ public final class StatusService {
         this.clock = clock;
     }
 
-    public void bind(SiteStateMachineDriver newController) {
+    /** @param keyringOnDisk the source of {@link HealthView#keyring} */
+    public void bind(
+            SiteStateMachineDriver newController, Supplier<Optional<String>> keyringOnDisk) {
+        keyring = keyringOnDisk;
         controller = newController;
     }
 
@@ -466,7 +470,8 @@ public final class StatusService {
                 c.epoch().toString(),
                 writable,
                 checks,
-                mbr.get().revision() > 1 ? SitesView.of(mbr.get()) : null);
+                mbr.get().revision() > 1 ? SitesView.of(mbr.get()) : null,
+                keyring.get().orElse(null));
     }
 
     // ---------------------------------------------------------------- reconcile

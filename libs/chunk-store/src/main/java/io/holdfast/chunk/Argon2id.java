@@ -30,6 +30,9 @@ public final class Argon2id {
         /** RFC 9106, second recommendation: fits an agent's heap. */
         public static final Cost DEFAULT = new Cost(64 << 10, 3, 4);
 
+        /** For a random master secret, which cannot be guessed. */
+        public static final Cost MINIMAL = new Cost(8, 1, 1);
+
         /** Checks the bounds. */
         public Cost {
             if (lanes < 1

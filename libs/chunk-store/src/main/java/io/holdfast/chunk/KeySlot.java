@@ -38,7 +38,8 @@ import javax.crypto.spec.SecretKeySpec;
  * 5       1      holder: 1 a P-256 key, 2 a passphrase
  * 6       1      content: 1 domain secret, 2 client secret, 3 content key of a piece's root,
  *                4 recovery key (u8 n, n bytes X.509 public key, PKCS #8 private key),
- *                5 the cluster's private key (PKCS #8), 70 secret of an alert, 85 of single sign-on
+ *                5 the cluster's private key (PKCS #8), 6 master secret,
+ *                70 secret of an alert, 85 of single sign-on
  * 7       1      reserved, 0
  * 8       32     subject: the domain's or client's UUID and 16 zeros; the id of the PIECE frame
  *                a P-256 key:
@@ -99,7 +100,9 @@ public final class KeySlot {
         /** Both halves of a dedup domain's recovery key. */
         RECOVERY_KEY(4),
         /** The private key that signs the MBR. */
-        CLUSTER_KEY(5);
+        CLUSTER_KEY(5),
+        /** What the passphrases of a {@link Keyring} open. */
+        MASTER_SECRET(6);
 
         private final byte code;
 
@@ -177,9 +180,32 @@ public final class KeySlot {
             byte[] subject,
             byte[] secret,
             SecureRandom random) {
+        return sealWithPassphrase(
+                passphrase, Argon2id.Cost.DEFAULT, content, subject, secret, random);
+    }
+
+    /** A passphrase slot whose passphrase is a {@link Keyring}'s master secret. */
+    public static byte[] sealWithMasterSecret(
+            char[] master, Content content, byte[] subject, byte[] secret, SecureRandom random) {
+        return sealWithPassphrase(master, Argon2id.Cost.MINIMAL, content, subject, secret, random);
+    }
+
+    /** Whether {@link #sealWithMasterSecret} made this slot; its memory cost tells. */
+    public static boolean isUnderMasterSecret(byte[] slot) {
+        return slot.length > PASSPHRASE_HEAD_BYTES
+                && ByteBuffer.wrap(slot).getInt(HEAD_BYTES + SALT_BYTES)
+                        == Argon2id.Cost.MINIMAL.memoryKib();
+    }
+
+    private static byte[] sealWithPassphrase(
+            char[] passphrase,
+            Argon2id.Cost cost,
+            Content content,
+            byte[] subject,
+            byte[] secret,
+            SecureRandom random) {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
-        Argon2id.Cost cost = Argon2id.Cost.DEFAULT;
         byte[] slot = new byte[PASSPHRASE_HEAD_BYTES + secret.length + TAG_BYTES];
         head(slot, PASSPHRASE, content, subject)
                 .put(salt)
@@ -233,6 +259,7 @@ public final class KeySlot {
             case ALERT_SECRET -> "secret of an alert";
             case ROOT_KEY -> "key of a data piece";
             case RECOVERY_KEY -> "recovery key";
+            case MASTER_SECRET -> "master secret";
             case CLUSTER_KEY -> "cluster's key";
         };
     }

@@ -14,6 +14,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Arrays;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /**
  * The recovery key of a dedup domain, which decrypts all its pieces given only a store. It is kept in the cluster state under a
@@ -43,6 +44,27 @@ public final class RecoveryKey {
 
     /** The key as it appears in the cluster state. The caller wipes the passphrase. */
     public byte[] sealed(UUID domain, char[] passphrase, SecureRandom random) {
+        return sealed(both ->
+                KeySlot.sealWithPassphrase(
+                        passphrase,
+                        KeySlot.Content.RECOVERY_KEY,
+                        KeySlot.subject(domain),
+                        both,
+                        random));
+    }
+
+    /** The same in a cluster that has a keyring. */
+    public byte[] sealed(UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
+        return sealed(both ->
+                KeySlot.sealWithMasterSecret(
+                        keyring.secret(),
+                        KeySlot.Content.RECOVERY_KEY,
+                        KeySlot.subject(domain),
+                        both,
+                        random));
+    }
+
+    private byte[] sealed(UnaryOperator<byte[]> seal) {
         byte[] publicBytes = publicKey.getEncoded();
         byte[] privateBytes = privateKey.getEncoded();
         byte[] both =
@@ -52,12 +74,7 @@ public final class RecoveryKey {
                         .put(privateBytes)
                         .array();
         try {
-            return KeySlot.sealWithPassphrase(
-                    passphrase,
-                    KeySlot.Content.RECOVERY_KEY,
-                    KeySlot.subject(domain),
-                    both,
-                    random);
+            return seal.apply(both);
         } finally {
             Arrays.fill(both, (byte) 0);
             Arrays.fill(privateBytes, (byte) 0);

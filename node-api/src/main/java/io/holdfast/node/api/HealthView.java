@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param writable whether this node would take a write now (itself or by its leader)
  * @param checks the result for each component: {@code ok} or a sentence
  * @param sites the other nodes to contact; absent until a site is added or removed
+ * @param keyring identifies the passphrases that open this node's MBR and store; absent until they are first changed
  */
 public record HealthView(
         String status,
@@ -24,9 +25,23 @@ public record HealthView(
         String epoch,
         boolean writable,
         Map<String, String> checks,
-        @Nullable SitesView sites) {
+        @Nullable SitesView sites,
+        @Nullable String keyring) {
     /** Copies the map, sorted. */
     public HealthView {
         checks = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(checks));
+    }
+
+    /** Of a cluster whose passphrase was never changed. */
+    public HealthView(
+            String status,
+            String node,
+            String site,
+            String role,
+            String epoch,
+            boolean writable,
+            Map<String, String> checks,
+            @Nullable SitesView sites) {
+        this(status, node, site, role, epoch, writable, checks, sites, null);
     }
 }

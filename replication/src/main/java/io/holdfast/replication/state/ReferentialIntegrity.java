@@ -2,6 +2,7 @@ package io.holdfast.replication.state;
 
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.PolicyResource;
@@ -74,9 +75,13 @@ public final class ReferentialIntegrity {
                 : Optional.of("it is locked for " + Retention.of(lock));
     }
 
-    /** Whether a key would lose something. Its slots are the only way into the backups of a client that is gone. */
+    /**
+     * Whether a key would lose something. Its slots are the only way into the backups of a client that is gone. A signed key comes
+     * from a change of passphrase, which the leader has verified.
+     */
     static boolean replacesKey(Resource old, Resource next) {
         return old.type() == Resource.Type.DOMAIN_KEY
+                && !DomainKeyResource.hasSignature(next)
                 && !next.info().entrySet().containsAll(old.info().entrySet());
     }
 

@@ -1,10 +1,12 @@
 package io.holdfast.node.init;
 
+import io.holdfast.chunk.Keyring;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.EncryptedKeyFile;
 import io.holdfast.transport.tls.CertifiedRights;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +17,7 @@ import java.security.cert.X509Certificate;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The small files that must survive a site loss and are copied to each new member: the encrypted member CA and, for operators, the
@@ -23,7 +26,9 @@ import java.util.Map;
  * @param files their texts, by path below the folder of an operator or a node
  */
 public record EscrowedFiles(Map<String, String> files) {
-    private static final List<String> ISSUER = List.of("ca/ca.pem", "ca/cert.pem", "ca/key.sealed");
+    static final String CERTIFICATE = "ca/cert.pem";
+    static final String SEALED_KEY = "ca/key.sealed";
+    private static final List<String> ISSUER = List.of("ca/ca.pem", CERTIFICATE, SEALED_KEY);
 
     /** Refuses every other path. */
     public EscrowedFiles {
@@ -43,6 +48,11 @@ public record EscrowedFiles(Map<String, String> files) {
             files.put(path, Files.readString(folder.resolve(path)));
         }
         return new EscrowedFiles(files);
+    }
+
+    /** The keyring in the issuer's key file; empty when the passphrase had never been changed. */
+    public Optional<Keyring> keyring() {
+        return EncryptedKeyFile.keyring(files.getOrDefault(SEALED_KEY, ""));
     }
 
     /** These, and the shares in an operator's identity folder. */

@@ -1,15 +1,19 @@
 package io.holdfast.node.init;
 
 import io.holdfast.chunk.KeySlot;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.transport.auth.EncryptedKeyFile;
 import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.Pem;
 import java.security.KeyPair;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -60,6 +64,19 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
                 new EscrowedFiles(view.get("issuer").strings()),
                 EcKeys.publicKey(view.string("clusterPublicKey")),
                 view.string("clusterKey"));
+    }
+
+    /** These keys with the keyring that a domain key holds; empty when that is of another issuer. */
+    public Optional<MbrRecoveryKeys> revised(DomainKeyResource holder) {
+        Map<String, String> files = new HashMap<>(issuer.files());
+        files.put(
+                EscrowedFiles.SEALED_KEY,
+                EncryptedKeyFile.ofIssuer(KeyringSlots.keyring(holder).orElseThrow()));
+        return Pem.certificates(KeyringSlots.signer(holder))
+                        .equals(Pem.certificates(files.getOrDefault(EscrowedFiles.CERTIFICATE, "")))
+                ? Optional.of(
+                        new MbrRecoveryKeys(new EscrowedFiles(files), clusterPublicKey, clusterKey))
+                : Optional.empty();
     }
 
     /** As the file has them. */

@@ -149,9 +149,12 @@ public record ReadGrantInputs(
             throws IOException {
         Map<UUID, PrivateKey> opened = new HashMap<>();
         try {
+            DomainKeyOpener keys =
+                    DomainKeyOpener.of(
+                            pieces.isEmpty() ? List.of() : pieces.getFirst().domains(), passphrase);
             List<Reference> roots = new ArrayList<>();
             for (ReadGrantInputs one : pieces) {
-                roots.add(one.root(passphrase, opened));
+                roots.add(one.root(keys, opened));
             }
             return roots;
         } finally {
@@ -160,7 +163,7 @@ public record ReadGrantInputs(
     }
 
     /** @param opened recovery keys by domain: each takes a second to open */
-    private Reference root(char[] passphrase, Map<UUID, PrivateKey> opened) throws IOException {
+    private Reference root(DomainKeyOpener keys, Map<UUID, PrivateKey> opened) throws IOException {
         try {
             PieceHeader header = header();
             String tag = piece.optional().get(TagRule.FIELD);
@@ -172,10 +175,7 @@ public record ReadGrantInputs(
             }
             PrivateKey key = opened.get(header.domain());
             if (key == null) {
-                key =
-                        UnlockedDomainKeys.open(domain(header), passphrase)
-                                .recoveryKey()
-                                .privateKey();
+                key = keys.open(domain(header)).recoveryKey().privateKey();
                 opened.put(header.domain(), key);
             }
             return header.recover(key);
@@ -184,7 +184,7 @@ public record ReadGrantInputs(
                     "The passphrase does not open the backups of client "
                             + piece.clientName()
                             + "; nothing was read.",
-                    "Use the passphrase that init was given.");
+                    "Use a current passphrase of the cluster.");
         } catch (WrongKey | StoreException.Corrupt e) {
             throw failed(
                     "Backup " + piece.piece() + " cannot be opened: " + e.getMessage() + ".",

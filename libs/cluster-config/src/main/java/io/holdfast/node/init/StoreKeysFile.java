@@ -3,10 +3,13 @@ package io.holdfast.node.init;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -29,9 +32,11 @@ import java.util.function.Consumer;
  * and a line with that line's SHA-256, and has a second copy beside the packs.
  *
  * @param mbr the text of the node's {@code mbr.json}
- * @param recoveryKeys by the UUID of the dedup domain: its recovery key under the passphrase, as a key slot in base64
+ * @param recoveryKeys by the UUID of the dedup domain: its sealed recovery key, as a key slot in base64
+ * @param keyring once the passphrase has been changed
  */
-public record StoreKeysFile(UUID cluster, String mbr, Map<String, String> recoveryKeys) {
+public record StoreKeysFile(
+        UUID cluster, String mbr, Map<String, String> recoveryKeys, Optional<Keyring> keyring) {
     private static final int VERSION = 1;
     private static final int MAX_BYTES = 32 << 20;
 
@@ -40,19 +45,40 @@ public record StoreKeysFile(UUID cluster, String mbr, Map<String, String> recove
         recoveryKeys = Map.copyOf(recoveryKeys);
     }
 
-    /** The same with these domains, too. No key is dropped: the store may still have its backups. */
-    public StoreKeysFile with(Collection<DomainKeyResource> domains) {
+    /**
+     * The same with the keys of a cluster state, too. No key is dropped: the store may still have its backups. A state from before
+     * this file's keyring replaces nothing, or an old passphrase would open the file again.
+     *
+     * @param epoch of that state
+     */
+    public StoreKeysFile with(Collection<DomainKeyResource> domains, Epoch epoch) {
+        Optional<Keyring> next = KeyringSlots.keyring(domains);
+        boolean isCurrent =
+                keyring.isEmpty()
+                        || next.equals(keyring)
+                        || next.filter(ring -> ring.supersedes(keyring.get(), epoch)).isPresent();
         Map<String, String> all = new TreeMap<>(recoveryKeys);
         for (DomainKeyResource domain : domains) {
             byte[] slot = domain.slots().get(UnlockedDomainKeys.RECOVERY);
-            if (slot != null) {
+            if (slot != null
+                    && (!all.containsKey(domain.domain().toString())
+                            || (isCurrent
+                                    && (keyring.isEmpty() || KeySlot.isUnderMasterSecret(slot))))) {
                 all.put(domain.domain().toString(), Base64.getEncoder().encodeToString(slot));
             }
         }
-        return new StoreKeysFile(cluster, mbr, all);
+        return new StoreKeysFile(cluster, mbr, all, isCurrent ? next : keyring);
     }
 
-    /** The sealed recovery key of a domain, for {@link io.holdfast.chunk.RecoveryKey#open}. */
+    /** Whether this file may replace another without the loss of a key. */
+    public boolean opensAllOf(StoreKeysFile other) {
+        return cluster.equals(other.cluster)
+                && other.keyring
+                        .map(old -> keyring.filter(own -> own.hasSecretsOf(old)).isPresent())
+                        .orElse(true);
+    }
+
+    /** The sealed recovery key of a domain, for {@link DomainKeyOpener#recoveryKey}. */
     public Optional<byte[]> recoveryKey(UUID domain) {
         return Optional.ofNullable(recoveryKeys.get(domain.toString()))
                 .map(Base64.getDecoder()::decode);
@@ -65,6 +91,7 @@ public record StoreKeysFile(UUID cluster, String mbr, Map<String, String> recove
                         .put("holdfastKeys", VERSION)
                         .put("cluster", cluster)
                         .put("mbr", mbr)
+                        .put("keyring", keyring.map(ring -> new String(ring.bytes(), UTF_8)))
                         .put("recoveryKeys", Json.strings(recoveryKeys))
                         .build()
                         .print();
@@ -87,7 +114,11 @@ public record StoreKeysFile(UUID cluster, String mbr, Map<String, String> recove
                 throw new IOException("it is of a newer version of Holdfast");
             }
             return new StoreKeysFile(
-                    json.uuid("cluster"), json.string("mbr"), json.get("recoveryKeys").strings());
+                    json.uuid("cluster"),
+                    json.string("mbr"),
+                    json.get("recoveryKeys").strings(),
+                    json.optional("keyring")
+                            .map(text -> Keyring.parse(text.string().getBytes(UTF_8))));
         } catch (FormatException e) {
             throw new IOException(e.getMessage(), e);
         }

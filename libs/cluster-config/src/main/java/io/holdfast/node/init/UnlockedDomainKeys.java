@@ -2,6 +2,7 @@ package io.holdfast.node.init;
 
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
@@ -9,6 +10,7 @@ import io.holdfast.standard.DomainKeyResource;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -24,13 +26,25 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     public static DomainKeyResource create(
             String name, UUID domain, char[] passphrase, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
+        return create(name, domain, recovery, recovery.sealed(domain, passphrase, random), random);
+    }
+
+    /** The same in a cluster that has a keyring. */
+    public static DomainKeyResource create(
+            String name, UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
+        RecoveryKey recovery = RecoveryKey.create(random);
+        return create(name, domain, recovery, recovery.sealed(domain, keyring, random), random);
+    }
+
+    private static DomainKeyResource create(
+            String name, UUID domain, RecoveryKey recovery, byte[] sealed, SecureRandom random) {
         return DomainKeyResource.of(
                 name,
                 domain,
                 1,
                 Map.of(
                         RECOVERY,
-                        recovery.sealed(domain, passphrase, random),
+                        sealed,
                         SECRET,
                         KeySlot.sealFor(
                                 recovery.publicKey(),
@@ -41,20 +55,37 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     }
 
     /**
-     * Opens a domain's resource.
+     * Opens the resource of a domain whose passphrase was never changed. {@link DomainKeyOpener} opens any.
      *
      * @throws WrongPassphrase when the passphrase does not
      * @throws IOException when the resource lacks a slot, or they do not fit together
      */
     public static UnlockedDomainKeys open(DomainKeyResource key, char[] passphrase)
             throws IOException, WrongPassphrase {
-        byte[] recovery = key.slots().get(RECOVERY);
-        byte[] secret = key.slots().get(SECRET);
-        if (recovery == null || secret == null) {
+        return new DomainKeyOpener(Optional.empty(), passphrase).open(key);
+    }
+
+    /** The resource of this domain, with its recovery key under the keyring's master secret. It must be signed afterwards. */
+    public DomainKeyResource resealed(
+            DomainKeyResource key, Keyring.Unlocked keyring, SecureRandom random) {
+        return key.withSlot(RECOVERY, recoveryKey.sealed(key.domain(), keyring, random));
+    }
+
+    static byte[] recoverySlot(DomainKeyResource key) throws IOException {
+        return slot(key, RECOVERY);
+    }
+
+    private static byte[] slot(DomainKeyResource key, String name) throws IOException {
+        byte[] slot = key.slots().get(name);
+        if (slot == null) {
             throw new IOException(
                     "Domain key " + key.name() + " has no slots 'recovery' and 'secret'.");
         }
-        RecoveryKey opened = RecoveryKey.open(key.domain(), recovery, passphrase);
+        return slot;
+    }
+
+    static UnlockedDomainKeys of(DomainKeyResource key, RecoveryKey opened) throws IOException {
+        byte[] secret = slot(key, SECRET);
         try {
             return new UnlockedDomainKeys(
                     opened,

@@ -39,6 +39,7 @@ public final class UnlockedMbr implements AutoCloseable {
     private final CertificateAuthority members;
     private final KeyPair clusterKey;
     private final char[] passphrase;
+    private final DomainKeyOpener domains;
     private final InstantSource clock;
 
     private UnlockedMbr(
@@ -53,6 +54,7 @@ public final class UnlockedMbr implements AutoCloseable {
         this.members = members;
         this.clusterKey = clusterKey;
         this.passphrase = passphrase.clone();
+        this.domains = new DomainKeyOpener(keys.issuer().keyring(), this.passphrase);
         this.clock = clock;
     }
 
@@ -169,9 +171,9 @@ public final class UnlockedMbr implements AutoCloseable {
         return clusterKey;
     }
 
-    /** Opens a dedup domain with the same passphrase. */
+    /** Opens a dedup domain with the same passphrase, and this file's keyring. */
     public UnlockedDomainKeys open(DomainKeyResource key) throws IOException, WrongPassphrase {
-        return UnlockedDomainKeys.open(key, passphrase);
+        return domains.open(key);
     }
 
     /** A new identity for an hour, in memory. */

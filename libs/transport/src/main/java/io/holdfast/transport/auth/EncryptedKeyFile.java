@@ -1,17 +1,24 @@
 package io.holdfast.transport.auth;
 
 import io.holdfast.chunk.Argon2id;
+import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.PassphraseSpellings;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
@@ -31,9 +38,14 @@ import javax.crypto.spec.SecretKeySpec;
  * 44      n+16   AES-256-GCM of the key in PKCS#8; all that stands before is associated data
  * </pre>
  *
+ * <p>Once the passphrase has been changed, a second block holds the {@link Keyring}, and its master secret encrypts the key.
+ *
  * <p>Needs Bouncy Castle at run time.
  */
-final class EncryptedKeyFile {
+public final class EncryptedKeyFile {
+    private static final String KEYRING = "HOLDFAST KEYRING";
+    private static final Pattern KEYRING_BLOCK =
+            Pattern.compile("-----BEGIN " + KEYRING + "-----([^-]*)-----END " + KEYRING + "-----");
     static final String LABEL = "HOLDFAST SEALED KEY";
 
     private static final int MAGIC = 0x4846534b;
@@ -47,11 +59,62 @@ final class EncryptedKeyFile {
     /** Writes the file, mode 0600, durably. The caller wipes the passphrase. */
     static void write(Path file, PrivateKey key, char[] passphrase, SecureRandom random)
             throws IOException {
+        Pem.writeSecret(file, LABEL, seal(key, passphrase, Argon2id.Cost.DEFAULT, random));
+    }
+
+    /** What encrypts this key for a keyring. */
+    public static Keyring.IssuerSealer sealer(PrivateKey key, SecureRandom random) {
+        return secret -> seal(key, secret, Argon2id.Cost.MINIMAL, random);
+    }
+
+    /** The text of the member CA's file. */
+    public static String ofIssuer(Keyring keyring) {
+        return text(Base64.getDecoder().decode(keyring.issuerKey()), keyring);
+    }
+
+    /** The text of a file with any key, which the passphrases of this keyring open. */
+    public static String of(PrivateKey key, Keyring.Unlocked keyring, SecureRandom random) {
+        return text(sealer(key, random).seal(keyring.secret()), keyring.keyring());
+    }
+
+    /** A file's text with a later revision of its keyring. */
+    public static String revised(Path file, Keyring keyring) throws IOException {
+        return text(Pem.readBlock(file, LABEL), keyring);
+    }
+
+    private static String text(byte[] sealed, Keyring keyring) {
+        return Pem.block(LABEL, sealed) + Pem.block(KEYRING, keyring.bytes());
+    }
+
+    /** The keyring in a file's text, if it has one. @throws FormatException when that is damaged */
+    public static Optional<Keyring> keyring(String text) {
+        Matcher block = KEYRING_BLOCK.matcher(text);
+        if (!block.find()) {
+            return Optional.empty();
+        }
+        byte[] bytes;
+        try {
+            bytes = Base64.getMimeDecoder().decode(block.group(1));
+        } catch (IllegalArgumentException e) {
+            throw new FormatException("keyring", "(hidden)", 0, "base64");
+        }
+        return Optional.of(Keyring.parse(bytes));
+    }
+
+    /** The member CA's key in a keyring. */
+    public static PrivateKey issuerKey(Keyring.Unlocked keyring)
+            throws IOException, WrongPassphrase {
+        byte[] sealed = Base64.getDecoder().decode(keyring.keyring().issuerKey());
+        return keyring.open(secret -> open(sealed, Path.of("keyring"), secret));
+    }
+
+    private static byte[] seal(
+            PrivateKey key, char[] passphrase, Argon2id.Cost cost, SecureRandom random) {
         byte[] salt = new byte[SALT_BYTES];
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(salt);
         random.nextBytes(nonce);
-        Argon2id.Cost cost = Argon2id.Cost.DEFAULT;
+
         byte[] head =
                 ByteBuffer.allocate(HEAD_BYTES)
                         .putInt(MAGIC)
@@ -66,7 +129,7 @@ final class EncryptedKeyFile {
             byte[] sealed = cipher(Cipher.ENCRYPT_MODE, head, passphrase).doFinal(plain);
             byte[] all = Arrays.copyOf(head, head.length + sealed.length);
             System.arraycopy(sealed, 0, all, head.length, sealed.length);
-            Pem.writeSecret(file, LABEL, all);
+            return all;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         } finally {
@@ -81,12 +144,21 @@ final class EncryptedKeyFile {
      * @throws IOException when there is no such file, or it is none of these
      */
     static PrivateKey read(Path file, char[] passphrase) throws IOException, WrongPassphrase {
-        return PassphraseSpellings.open(passphrase, spelling -> open(file, spelling));
+        byte[] sealed = Pem.readBlock(file, LABEL);
+        PassphraseSpellings.Opener<PrivateKey, IOException> opener =
+                with -> open(sealed, file, with);
+        try {
+            Optional<Keyring> keyring = keyring(TextFiles.decode(Files.readAllBytes(file)));
+            return keyring.isPresent()
+                    ? keyring.get().unlock(passphrase).open(opener)
+                    : PassphraseSpellings.open(passphrase, opener);
+        } catch (FormatException e) {
+            throw new IOException("Key file " + file + " is damaged: " + e.getMessage(), e);
+        }
     }
 
-    private static PrivateKey open(Path file, char[] passphrase)
+    private static PrivateKey open(byte[] all, Path file, char[] passphrase)
             throws IOException, WrongPassphrase {
-        byte[] all = Pem.readBlock(file, LABEL);
         if (all.length <= HEAD_BYTES || ByteBuffer.wrap(all).getInt() != MAGIC) {
             throw new IOException("Key file " + file + " is damaged: it does not begin with HFSK");
         }

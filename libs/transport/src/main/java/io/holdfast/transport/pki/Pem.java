@@ -169,7 +169,8 @@ public final class Pem {
         }
     }
 
-    private static String block(String label, byte[] der) {
+    /** The text of a block. */
+    public static String block(String label, byte[] der) {
         return "-----BEGIN "
                 + label
                 + "-----\n"

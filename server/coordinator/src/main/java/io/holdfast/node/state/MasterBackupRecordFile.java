@@ -40,13 +40,16 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     private final Duration retry;
     private volatile Mbr current;
     private Mbr written;
-    private String keysLine = "";
+    private final Path identity;
+    private Optional<MbrRecoveryKeys> keys = Optional.empty();
     private boolean keysAreNew;
     private Consumer<Mbr> onDisk = _ -> {};
     private @Nullable Thread retrying;
     private boolean closed;
 
-    private MasterBackupRecordFile(Path file, PrivateKey key, Duration retry, Mbr current) {
+    private MasterBackupRecordFile(
+            Path file, Path identity, PrivateKey key, Duration retry, Mbr current) {
+        this.identity = identity;
         this.file = file;
         this.key = key;
         this.retry = retry;
@@ -97,8 +100,12 @@ public final class MasterBackupRecordFile implements AutoCloseable {
                             ClusterFolderLayout.publicKey(identity.resolve("cluster-pub.pem")));
             MasterBackupRecordFile opened =
                     new MasterBackupRecordFile(
-                            file, ClusterFolderLayout.readClusterKey(identity), retry, mbr);
-            opened.carryKeys(MbrRecoveryKeys.in(text), identity);
+                            file,
+                            identity,
+                            ClusterFolderLayout.readClusterKey(identity),
+                            retry,
+                            mbr);
+            opened.carryKeys(MbrRecoveryKeys.in(text));
             return opened;
         } catch (FormatException e) {
             throw new IOException(
@@ -112,30 +119,33 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     }
 
     /** The file keeps its keys; where the node's folder has a sealed issuer, they are made of that one. */
-    private synchronized void carryKeys(Optional<MbrRecoveryKeys> had, Path identity) {
-        had.ifPresent(keys -> keysLine = MbrFormat.keysLine(keys.toJson()));
+    private synchronized void carryKeys(Optional<MbrRecoveryKeys> had) {
+        keys = had;
         Path home = identity.resolveSibling("");
         if (!Files.isDirectory(ClusterFolderLayout.members(home))) {
             return;
         }
         try {
-            EscrowedFiles issuer = EscrowedFiles.issuer(home);
-            if (had.filter(keys -> keys.issuer().equals(issuer)).isEmpty()) {
-                KeyPair pair =
-                        new KeyPair(
-                                ClusterFolderLayout.readPublicKey(
-                                        identity.resolve("cluster-pub.pem")),
-                                key);
-                keysLine =
-                        MbrFormat.keysLine(
-                                MbrRecoveryKeys.of(
-                                                issuer, current.cluster(), pair, new SecureRandom())
-                                        .toJson());
-                keysAreNew = true;
-                update(current, current.epoch());
-            }
+            takeKeysOf(home);
         } catch (IOException | FormatException e) {
             LOG.error("The MBR {} gets no keys of the issuer in {}: {}", file, home, e.toString());
+        }
+    }
+
+    /** Rewrites the file if the sealed issuer in this folder is not the one that it has. */
+    synchronized void takeKeysOf(Path home) throws IOException {
+        EscrowedFiles issuer = EscrowedFiles.issuer(home);
+        if (keys.filter(own -> own.issuer().equals(issuer)).isEmpty()) {
+            KeyPair pair =
+                    new KeyPair(
+                            ClusterFolderLayout.readPublicKey(identity.resolve("cluster-pub.pem")),
+                            key);
+            keys =
+                    Optional.of(
+                            MbrRecoveryKeys.of(
+                                    issuer, current.cluster(), pair, new SecureRandom()));
+            keysAreNew = true;
+            update(current, current.epoch());
         }
     }
 
@@ -179,6 +189,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
         if (isWritten()) {
             return true;
         }
+        String keysLine = keys.map(own -> MbrFormat.keysLine(own.toJson())).orElse("");
         try {
             DurableFile.writePrivate(
                     file,

@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
@@ -60,6 +61,10 @@ public final class MixedVersionGuard {
         if (resource.type() == Resource.Type.POLICY
                 && PolicyResource.isLockUntilExpiry(resource.info())) {
             return Optional.of(new Release(0, 3, 0)); // a node of 0.2 cannot read the policy
+        }
+        if (DomainKeyResource.hasSignature(resource)) {
+            // A node of 0.2 would refuse the entry, and keep the old passphrase.
+            return Optional.of(new Release(0, 3, 0));
         }
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.

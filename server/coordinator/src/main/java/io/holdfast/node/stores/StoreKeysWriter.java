@@ -45,15 +45,17 @@ final class StoreKeysWriter {
             return;
         }
         UUID cluster = MbrFormat.parseUnverified(mbr).cluster();
-        Map<String, String> known =
+        Optional<StoreKeysFile> known =
                 Optional.ofNullable(before)
                         .or(() -> StoreKeysFile.read(store, LOG::warn))
-                        .filter(found -> found.cluster().equals(cluster))
-                        .map(StoreKeysFile::recoveryKeys)
-                        .orElse(Map.of());
+                        .filter(found -> found.cluster().equals(cluster));
         StoreKeysFile next =
-                new StoreKeysFile(cluster, mbr, known)
-                        .with(domains.stream().map(DomainKeyResource::of).toList());
+                new StoreKeysFile(
+                                cluster,
+                                mbr,
+                                known.map(StoreKeysFile::recoveryKeys).orElse(Map.of()),
+                                known.flatMap(StoreKeysFile::keyring))
+                        .with(domains.stream().map(DomainKeyResource::of).toList(), state.epoch());
         for (Path copy : StoreKeysFile.copies(store)) {
             write(copy, next);
         }
@@ -61,13 +63,13 @@ final class StoreKeysWriter {
         writtenDomains = domains;
     }
 
-    /** A file that is not this cluster's is kept under another name: it may be all that opens older packs. */
+    /** A file of another cluster, or with a master secret that a failover has lost, is kept under another name: it may be all that opens older packs. */
     private void write(Path copy, StoreKeysFile next) throws IOException {
         Optional<StoreKeysFile> found = StoreKeysFile.readCopy(copy, _ -> {});
         if (found.equals(Optional.of(next))) {
             return;
         }
-        if (Files.exists(copy) && found.filter(f -> f.cluster().equals(next.cluster())).isEmpty()) {
+        if (Files.exists(copy) && found.filter(next::opensAllOf).isEmpty()) {
             Files.move(copy, Path.of(copy + ".unread-" + clock.millis()));
         }
         DurableFile.write(copy, next.bytes());

@@ -1,0 +1,224 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.Keyring;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.HealthView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.KeyringFolder;
+import io.holdfast.node.init.KeyringSlots;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.auth.EncryptedKeyFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Changes a cluster's {@link Keyring}. Each change is one log entry, so an interrupted command leaves either the old passphrases or the
+ * new ones. Not thread-safe.
+ */
+final class KeyringEditor {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    private final ClusterClient cluster;
+    private final char[] passphrase;
+    private final SecureRandom random = new SecureRandom();
+    private final DomainKeyOpener opener;
+    private final CertificateAuthority members;
+    private final Keyring.Author author;
+    private List<ResourceView> keys;
+    private Keyring.Unlocked keyring;
+
+    /** Checks the passphrase, and writes nothing. The caller wipes it when this is no longer used. */
+    KeyringEditor(ClusterClient cluster, char[] passphrase) throws IOException {
+        this.cluster = cluster;
+        this.passphrase = passphrase;
+        Path home = cluster.context().clusterDir();
+        if (!new KeyringFolder(home).hasIssuer()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "Only an administrator can change passphrases, and there is no issuing CA in "
+                            + ClusterFolderLayout.members(home)
+                            + ".",
+                    "Use an administrator's context: --context FILE.");
+        }
+        keys = cluster.write(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
+        Epoch epoch = Epoch.parse(cluster.read(api -> api.health()).epoch());
+        author =
+                new Keyring.Author(
+                        cluster.context().operator(), InstantSource.system().instant(), epoch);
+        OperatorKeyringFiles.adopt(cluster.context(), key(holder()), epoch);
+        opener = DomainKeyOpener.of(KeyCommand.keys(keys), passphrase);
+        Optional<Keyring.Unlocked> found;
+        try {
+            found = opener.unlocked();
+        } catch (WrongPassphrase e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The passphrase is none of the cluster's; nothing was changed.",
+                    "If a change was interrupted, it may have been made: try the new passphrase.");
+        }
+        members = MemberCaOptions.open(ClusterFolderLayout.members(home), passphrase);
+        keyring =
+                found.orElseGet(() ->
+                        Keyring.create(
+                                cluster.context().cluster(),
+                                passphrase,
+                                EncryptedKeyFile.sealer(members.credentials().key(), random),
+                                author,
+                                random));
+    }
+
+    private static DomainKeyResource key(ResourceView view) {
+        return DomainKeyResource.of(view.toResource());
+    }
+
+    private ResourceView holder() {
+        return keys.stream()
+                .filter(view -> view.name().equals(ClusterFolderCreator.DOMAIN_KEY))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no key "
+                                        + ClusterFolderCreator.DOMAIN_KEY
+                                        + "; nothing was changed.",
+                                "See: holdfast key list."));
+    }
+
+    /** The keyring as it is; for a cluster without one, as it will be made. */
+    Keyring.Unlocked keyring() {
+        return keyring;
+    }
+
+    /** The next revision, with a passphrase added or replaced. */
+    Keyring.Unlocked with(String name, char[] next) {
+        requireNew(next);
+        return keyring.with(name, next, author, random);
+    }
+
+    /** The next revision, with a passphrase removed. */
+    Keyring.Unlocked without(String name) {
+        return keyring.without(name, author);
+    }
+
+    /** With one passphrase under two names, removing either would withdraw nothing. */
+    private void requireNew(char[] next) {
+        String name;
+        try {
+            name = keyring.keyring().unlock(next).name();
+        } catch (WrongPassphrase e) {
+            return;
+        }
+        throw new CliException(
+                ExitCode.USAGE,
+                "The new passphrase is in use already, as " + name + "; nothing was changed.",
+                "Choose another one.");
+    }
+
+    /** Makes this the cluster's keyring. */
+    Saved<?> save(Keyring.Unlocked next) throws IOException {
+        convert();
+        keyring = next;
+        return write(List.of(signed(holder(), KeyringSlots.with(key(holder()), next.keyring()))));
+    }
+
+    /**
+     * Puts the keys that are still encrypted with the passphrase itself under the master secret, the keyring's holder first. The same
+     * passphrase opens each key before and after, so this can stop anywhere.
+     */
+    private void convert() throws IOException {
+        List<ResourceView> converted = new ArrayList<>();
+        for (ResourceView view : keys) {
+            DomainKeyResource key = key(view);
+            if (!KeyringSlots.isUnderMasterSecret(key)) {
+                DomainKeyResource resealed =
+                        KeyCommand.open(key, opener).resealed(key, keyring, random);
+                if (view.equals(holder())) {
+                    converted.addFirst(
+                            signed(view, KeyringSlots.with(resealed, keyring.keyring())));
+                } else {
+                    converted.add(signed(view, resealed));
+                }
+            }
+        }
+        if (!converted.isEmpty()) {
+            var _ = write(converted);
+        }
+        OperatorKeyringFiles.convertRoot(cluster.context().clusterDir(), passphrase, keyring);
+    }
+
+    private ResourceView signed(ResourceView old, DomainKeyResource next) {
+        return ResourceView.of(
+                KeyringSlots.signed(next, members).toResource(old.id()), old.version());
+    }
+
+    private Saved<List<ResourceView>> write(List<ResourceView> views) throws IOException {
+        Saved<List<ResourceView>> saved =
+                cluster.write(api -> api.change(new Requests.Changes(views, List.of())));
+        List<ResourceView> next = new ArrayList<>(keys);
+        for (ResourceView written : saved.result()) {
+            next.removeIf(view -> view.id().equals(written.id()));
+            next.add(written);
+        }
+        keys = next;
+        OperatorKeyringFiles.adopt(cluster.context(), key(holder()), Epoch.parse(saved.epoch()));
+        return saved;
+    }
+
+    /** Waits for the nodes that answer to have the keyring in all their files. @return those that do not */
+    List<String> awaitNodes() {
+        List<OperatorContext.Node> nodes = nodesWithKeys(cluster);
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        while (true) {
+            List<ClusterClient.NodeHealth> behind = behind(cluster, nodes, keyring.keyring());
+            if (behind.stream().noneMatch(ClusterClient.NodeHealth::answered)
+                    || System.nanoTime() - end > 0) {
+                return names(behind);
+            }
+            LockSupport.parkNanos(PAUSE.toNanos());
+        }
+    }
+
+    /** All but a witness. The context lacks the storage nodes. */
+    static List<OperatorContext.Node> nodesWithKeys(ClusterClient cluster) {
+        return cluster.read(api -> api.status()).members().stream()
+                .map(m ->
+                        new OperatorContext.Node(
+                                m.node(), Site.ofWord(m.site()), Endpoint.parse(m.address())))
+                .filter(node -> node.site() != Site.WITNESS)
+                .toList();
+    }
+
+    /** The nodes that are not known to have this keyring in all their files. */
+    static List<ClusterClient.NodeHealth> behind(
+            ClusterClient cluster, List<OperatorContext.Node> nodes, Keyring keyring) {
+        return cluster.healthOfAll(nodes).stream()
+                .filter(node -> {
+                    HealthView health = node.health();
+                    return health == null || !keyring.fingerprint().equals(health.keyring());
+                })
+                .toList();
+    }
+
+    static List<String> names(List<ClusterClient.NodeHealth> nodes) {
+        return nodes.stream().map(node -> node.node().id()).sorted().toList();
+    }
+}

@@ -1,0 +1,68 @@
+package io.holdfast.node.init;
+
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.Keyring;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.standard.DomainKeyResource;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens and creates dedup domains' keys with a passphrase: through the {@link Keyring}, or directly where the cluster has never
+ * changed its passphrase. Decrypts the keyring once. Not thread-safe.
+ */
+public final class DomainKeyOpener {
+    private final Optional<Keyring> keyring;
+    private final char[] passphrase;
+    private Keyring.@Nullable Unlocked unlocked;
+
+    /** @param passphrase is not copied; the caller wipes it when this is no longer used */
+    public DomainKeyOpener(Optional<Keyring> keyring, char[] passphrase) {
+        this.keyring = keyring;
+        this.passphrase = passphrase;
+    }
+
+    /** For a cluster that has these keys. */
+    public static DomainKeyOpener of(Collection<DomainKeyResource> all, char[] passphrase) {
+        return new DomainKeyOpener(KeyringSlots.keyring(all), passphrase);
+    }
+
+    /** The decrypted keyring; empty when there is none. */
+    public Optional<Keyring.Unlocked> unlocked() throws WrongPassphrase {
+        if (unlocked == null && keyring.isPresent()) {
+            unlocked = keyring.get().unlock(passphrase);
+        }
+        return Optional.ofNullable(unlocked);
+    }
+
+    /** Opens a domain's sealed recovery key. */
+    public RecoveryKey recoveryKey(UUID domain, byte[] slot) throws WrongPassphrase {
+        if (!KeySlot.isUnderMasterSecret(slot)) {
+            return RecoveryKey.open(domain, slot, passphrase);
+        }
+        return unlocked()
+                .orElseThrow(() ->
+                        new WrongPassphrase(
+                                "The key needs a keyring from after the passphrase was changed"))
+                .open(secret -> RecoveryKey.open(domain, slot, secret));
+    }
+
+    /** Opens a domain. @throws IOException when the resource lacks a slot, or they do not fit together */
+    public UnlockedDomainKeys open(DomainKeyResource key) throws IOException, WrongPassphrase {
+        return UnlockedDomainKeys.of(
+                key, recoveryKey(key.domain(), UnlockedDomainKeys.recoverySlot(key)));
+    }
+
+    /** The resource of a new domain. Without a keyring, the caller must have checked the passphrase. */
+    public DomainKeyResource create(String name, UUID domain, SecureRandom random)
+            throws WrongPassphrase {
+        return unlocked()
+                .map(ring -> UnlockedDomainKeys.create(name, domain, ring, random))
+                .orElseGet(() -> UnlockedDomainKeys.create(name, domain, passphrase, random));
+    }
+}

@@ -1,0 +1,58 @@
+package io.holdfast.node.init;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.chunk.Keyring;
+import io.holdfast.common.DurableFile;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.auth.EncryptedKeyFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The copy of the {@link Keyring} in the folder of a node or an operator: its file {@code ca/key.sealed}.
+ *
+ * @param home the folder that has {@code ca}
+ */
+public record KeyringFolder(Path home) {
+    /** Whether the folder has the member CA. A witness and most operators have none. */
+    public boolean hasIssuer() {
+        return Files.isRegularFile(file());
+    }
+
+    private Path file() {
+        return home.resolve(EscrowedFiles.SEALED_KEY);
+    }
+
+    /** The keyring in the file; empty when it has none, or a damaged one. */
+    public Optional<Keyring> keyring() throws IOException {
+        try {
+            return EncryptedKeyFile.keyring(TextFiles.decode(Files.readAllBytes(file())));
+        } catch (FormatException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Takes the keyring of a cluster state durably, unless the folder's is newer.
+     *
+     * @param holder the key that holds the keyring, with a verified signature
+     * @param epoch of that cluster state
+     */
+    public void adopt(DomainKeyResource holder, Epoch epoch) throws IOException {
+        Keyring next = KeyringSlots.keyring(holder).orElseThrow();
+        if (keyring().filter(own -> !next.supersedes(own, epoch)).isPresent()) {
+            return;
+        }
+        // The key last: until it is written, this is repeated.
+        DurableFile.writePrivate(
+                home.resolve(EscrowedFiles.CERTIFICATE),
+                KeyringSlots.signer(holder).getBytes(UTF_8));
+        DurableFile.writePrivate(file(), EncryptedKeyFile.ofIssuer(next).getBytes(UTF_8));
+    }
+}

@@ -1,0 +1,129 @@
+package io.holdfast.node.state;
+
+import io.holdfast.chunk.Keyring;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.KeyringFolder;
+import io.holdfast.node.init.KeyringSlots;
+import io.holdfast.node.init.MbrRecoveryKeys;
+import io.holdfast.node.init.StoreKeysFile;
+import io.holdfast.replication.raft.RaftHostEventListener;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the cluster state's keyring into this node's folder {@code ca} and its MBR, and reports which keyring its files have. A
+ * failed write is tried again with the next log entry. Thread-safe.
+ */
+public final class NodeKeyringFiles implements RaftHostEventListener {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeKeyringFiles.class);
+
+    private final NodeConfig config;
+    private final KeyringFolder folder;
+    private final MasterBackupRecordFile mbr;
+    private final Supplier<UUID> lineage;
+    private @Nullable Seen seen;
+    private @Nullable Keyring wanted;
+    private @Nullable Keyring confirmed;
+    private boolean isFailing;
+
+    private record Seen(Resource holder, Epoch epoch) {}
+
+    /** @param lineage the one that this node works with */
+    public NodeKeyringFiles(NodeConfig config, MasterBackupRecordFile mbr, Supplier<UUID> lineage) {
+        this.config = config;
+        this.folder = new KeyringFolder(config.identity().resolveSibling(""));
+        this.mbr = mbr;
+        this.lineage = lineage;
+    }
+
+    @Override
+    public void applied(UUID of, long term, long index, ClusterState state) {
+        if (of.equals(lineage.get())) {
+            follow(state);
+        }
+    }
+
+    /** Brings the files up to date with this state. */
+    public synchronized void follow(ClusterState state) {
+        Optional<Seen> now =
+                state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DOMAIN_KEY)
+                        .map(VersionedResource::resource)
+                        .map(holder -> new Seen(holder, state.epoch()));
+        if (now.isEmpty() || now.get().equals(seen)) {
+            return;
+        }
+        try {
+            DomainKeyResource holder = DomainKeyResource.of(now.get().holder());
+            wanted = KeyringSlots.keyring(holder).orElse(null);
+            if (wanted != null && folder.hasIssuer()) {
+                folder.adopt(holder, state.epoch());
+                mbr.takeKeysOf(folder.home());
+            }
+            seen = now.get();
+            isFailing = false;
+        } catch (IOException | FormatException e) {
+            if (!isFailing) {
+                LOG.error(
+                        "The changed passphrases are not saved in {}: {}",
+                        folder.home(),
+                        e.toString());
+            }
+            isFailing = true;
+        }
+    }
+
+    /** The fingerprint of the newest keyring that was found in all of this node's files. */
+    public synchronized Optional<String> onDisk() {
+        Keyring next = wanted;
+        if (next != null && !next.equals(confirmed) && isInAllFiles(next)) {
+            confirmed = next;
+        }
+        return Optional.ofNullable(confirmed).map(Keyring::fingerprint);
+    }
+
+    private boolean isInAllFiles(Keyring keyring) {
+        Optional<Keyring> expected = Optional.of(keyring);
+        try {
+            if ((folder.hasIssuer() && !folder.keyring().equals(expected))
+                    || !fits(TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
+                return false;
+            }
+            if (config.is(NodeConfig.STORAGE)) {
+                for (Path copy : StoreKeysFile.copies(new NodeStoreBinding(config).folder())) {
+                    if (StoreKeysFile.readCopy(copy, _ -> {})
+                            .filter(keys ->
+                                    keys.keyring().equals(expected) && fits(keys.mbr(), keyring))
+                            .isEmpty()) {
+                        return false;
+                    }
+                }
+            }
+            return true;
+        } catch (IOException | FormatException e) {
+            return false;
+        }
+    }
+
+    /** An MBR without keys opens with no passphrase. */
+    private static boolean fits(String mbrText, Keyring keyring) {
+        return MbrRecoveryKeys.in(mbrText)
+                .map(keys -> keys.issuer().keyring().equals(Optional.of(keyring)))
+                .orElse(true);
+    }
+}
