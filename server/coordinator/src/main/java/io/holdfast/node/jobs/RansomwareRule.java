@@ -28,7 +28,8 @@ final class RansomwareRule {
         long before =
                 Math.max(replaced(changes), totals.files() - changes.added() + changes.deleted());
         long least = Math.clamp(before * MIN_PERCENT / 100, MIN_FILES, MANY_FILES);
-        if (changes.encrypted() >= least && isUnusual(FileChanges::encrypted, changes, history)) {
+        if (changes.encrypted() >= least
+                && isUnusual(FileChanges::encrypted, changes, before, history)) {
             return Optional.of(
                     share(changes.encrypted(), before) + " were replaced by what looks encrypted");
         }
@@ -38,7 +39,7 @@ final class RansomwareRule {
                         && totals.bytesStored() > totals.bytesNew() / 10 * 9;
         if (incompressible
                 && replaced(changes) >= Math.max(MIN_FILES, before / 2)
-                && isUnusual(RansomwareRule::replaced, changes, history)) {
+                && isUnusual(RansomwareRule::replaced, changes, before, history)) {
             return Optional.of(
                     share(replaced(changes), before)
                             + " were replaced by data that does not compress");
@@ -50,9 +51,15 @@ final class RansomwareRule {
         return changes.changed() + changes.deleted();
     }
 
-    /** Against the median and not the maximum, which an attack could raise night by night. */
+    /**
+     * Against the median and not the maximum, which an attack could raise night by night. Both bounds stay below the number of files,
+     * or no attack could exceed them.
+     */
     private static boolean isUnusual(
-            ToLongFunction<FileChanges> count, FileChanges changes, List<CleanBackup> history) {
+            ToLongFunction<FileChanges> count,
+            FileChanges changes,
+            long files,
+            List<CleanBackup> history) {
         long median =
                 history.stream()
                         .map(CleanBackup::changes)
@@ -61,14 +68,17 @@ final class RansomwareRule {
                         .skip(Math.max(0, history.size() - 1) / 2)
                         .findFirst()
                         .orElse(0);
-        long accepted =
+        long precedent =
                 history.stream()
                         .filter(CleanBackup::accepted)
                         .map(CleanBackup::changes)
                         .mapToLong(count)
+                        .filter(accepted -> accepted <= files / 2)
                         .max()
                         .orElse(0);
-        return count.applyAsLong(changes) > Math.max(TIMES_USUAL * median, accepted + accepted / 2);
+        long usual =
+                Math.min(TIMES_USUAL * median, median + Math.max(MIN_FILES, (files - median) / 2));
+        return count.applyAsLong(changes) > Math.max(usual, precedent + precedent / 2);
     }
 
     private static String share(long files, long all) {

@@ -128,13 +128,16 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     /** Unchanged where the backup has been judged, or counts as bad. */
     public BackupMarks withSuspect(UUID piece, long timeMicros, String reason) {
         if (on(piece).isPresent()
-                || open().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)
                 || inEffectAt(timeMicros)
                         .filter(entry -> entry.mark() == BackupMark.BAD)
                         .isPresent()) {
             return this;
         }
         List<MarkedBackup> next = new ArrayList<>(entries);
+        if (open().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)) {
+            // The newest keeps a mark of its own, so judging the others cannot clear it.
+            inEffectAt(timeMicros).ifPresent(next::remove);
+        }
         next.add(new MarkedBackup(piece, timeMicros, BackupMark.SUSPECT, reason));
         return new BackupMarks(client, next, version);
     }

@@ -10,7 +10,7 @@ import java.util.List;
 public final class BackupMarkHealthChecks {
     private BackupMarkHealthChecks() {}
 
-    /** For each client, the oldest mark that waits for an operator. A retired client makes no good backup any more. */
+    /** For each client, the oldest mark that waits for an operator. */
     public static List<HealthChecks.Fact> facts(StateQueries lookup) {
         return BackupMarks.all(lookup.state())
                 .<HealthChecks.Fact>flatMap(marks ->
@@ -19,9 +19,6 @@ public final class BackupMarkHealthChecks {
                                 .flatMap(client ->
                                         marks.open().stream()
                                                 .limit(1)
-                                                .filter(backup ->
-                                                        backup.mark() == BackupMark.SUSPECT
-                                                                || !client.retired())
                                                 .map(backup ->
                                                         new HealthChecks.Fact.Marked(
                                                                 client.name(), backup))))
@@ -41,7 +38,7 @@ public final class BackupMarkHealthChecks {
                 : new Need(
                         "bad-backup",
                         subject,
-                        "The backups of client %s count as bad since %s. Restore its files, back it up, and mark that backup good"
+                        "The backups of client %s count as bad since %s, and earlier ones do not expire. Restore its files, back it up, and mark that backup good. If it is retired, mark its newest backup good"
                                 .formatted(fact.client(), time),
                         "holdfast backups --client " + fact.client());
     }

@@ -54,6 +54,23 @@ class RansomwareRuleTest {
     }
 
     @Test
+    void aLargeFalseAlarmDoesNotHideALaterAttack() {
+        CleanBackup accepted = new CleanBackup(encrypted(950), true);
+        assertThat(isSuspect(900, 1000, accepted, night(0), night(0))).isTrue();
+    }
+
+    @Test
+    void aBusyClientCanStillBeAttacked() {
+        assertThat(isSuspect(700, 1000, night(400), night(400))).isFalse();
+        assertThat(isSuspect(701, 1000, night(400), night(400))).isTrue();
+    }
+
+    @Test
+    void aClientThatRewritesEverythingEachNightIsNotSuspect() {
+        assertThat(isSuspect(1000, 1000, night(990), night(990))).isFalse();
+    }
+
+    @Test
     void mostFilesReplacedAreSuspectOnlyByNewDataThatDoesNotCompress() {
         FileChanges most = new FileChanges(300, 300, 0, 300, 0, false);
         assertThat(

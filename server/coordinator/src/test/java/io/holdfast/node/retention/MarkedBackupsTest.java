@@ -15,6 +15,7 @@ import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -110,6 +111,28 @@ class MarkedBackupsTest {
         suspect(3); // a new leader ends the same job again
         assertThat(shown()).isEqualTo("---g----");
         assertThat(kept()).containsExactly(6, 7);
+        assertThat(BackupMarkHealthChecks.facts(cluster.lookup())).isEmpty();
+    }
+
+    @Test
+    void theNewestSuspectKeepsItsOwnMarkHoweverManyAreOpen() {
+        BackupMarks marks = marks();
+        for (int night = 1; night <= 30; night++) {
+            marks = marks.withSuspect(TestCluster.pieceId(night), night, "some reason");
+        }
+        assertThat(marks.entries()).hasSize(20);
+        for (int night = 1; night <= 20; night++) {
+            marks = marks.withJudgement(TestCluster.pieceId(night), night, true);
+        }
+        assertThat(marks.isCleanAt(30)).isFalse();
+    }
+
+    @Test
+    void aRetiredClientsBadMarkIsReportedWhileItKeepsBackups() {
+        judge(3, false);
+        cluster.set(TestCluster.CRIT, Map.of("retired", "true"));
+        assertThat(BackupMarkHealthChecks.facts(cluster.lookup())).hasSize(1);
+        judge(7, true);
         assertThat(BackupMarkHealthChecks.facts(cluster.lookup())).isEmpty();
     }
 
