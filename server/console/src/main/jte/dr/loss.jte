@@ -29,9 +29,6 @@
       </table>
       @template.dr.more(rows)
     @endif
-    @if(model.sites().view().waiting() > 0)
-      <p class="note space">Not backed up until local is active again: <a href="/clients">${PageFormat.count(model.sites().view().waiting(), "client")}</a> without a machine at DR.
-        @if(visit.rights().may(io.holdfast.standard.Permission.ADMINISTER))<a href="/do/client/enrol?back=/dr">Give one a machine at DR …</a>@endif</p>
-    @endif
+    @template.dr.suspended(visit)
   </section>
 @endif

@@ -16,10 +16,10 @@
     <form class="confirm" method="post" action="/dr/switchover">
       <p>${SiteStatusSummary.title(sites.passive())} becomes active, and nothing is lost. Running jobs get 60 s to end; a longer backup continues afterwards, a longer restore has to be started again.</p>
       @if(sites.atDr())
-        @if(sites.view().backedUp() > 0)<p><b>First stop the work on the clients at DR, and <a href="/clients">back them up</a> a last time.</b> Their files do not move automatically.</p>@endif
+        @if(sites.view().backedUp() > sites.view().ownAddresses())<p><b>First stop the work on the clients at DR, and <a href="/clients">back them up</a> a last time.</b> Their files do not move automatically.</p>@endif
         @if(sites.view().waiting() > 0)<p>Backups resume for ${PageFormat.count(sites.view().waiting(), "client")}.</p>@endif
       @elseif(outlook != null && outlook.othersWaiting() + outlook.criticalWaiting().size() > 0)
-        <p class="warn">Not backed up until you return: ${PageFormat.count(outlook.othersWaiting() + outlook.criticalWaiting().size(), "client")}.</p>
+        <p class="warn">Without a stand-in, and backed up only if DR can reach them: ${PageFormat.count(outlook.othersWaiting() + outlook.criticalWaiting().size(), "client")}.</p>
       @endif
       @for(var check : model.ahead())@if(check.tone().equals("bad"))<p class="bad">${check.text()}. ${check.detail()}</p>@endif@endfor
       @template.dr.confirm(visit, sites.view().name(), "Switch over to " + SiteStatusSummary.name(sites.passive()), "holdfast switchover --to " + sites.passive().site())

@@ -93,8 +93,8 @@
         <div class="row">
           @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn primary" href="/restore">@template.kit.i("restore")Restore something</a>@endif
           <a class="btn" href="/dr?show=loss">See what may be lost${sites.atDr() ? ", and how to fail back" : ""}</a></div>
-        @if(sites.view().waiting() > 0)<div class="notice warn space">@template.kit.i("warn")<div>@if(sites.view().backedUp() == 0)<b>No client is backed up now.</b> @endif${PageFormat.count(sites.view().waiting(), "client")} will not be backed up until the local site is back, unless you add a stand-in at DR.</div><a class="btn" href="/clients">See the clients</a></div>@endif
-        @if(sites.view().backedUp() > 0)<p class="space">The name of a client now means its machine at DR. Restore onto it first: the next backup is of that machine.</p>@endif
+        @template.dr.suspended(visit)
+        @if(sites.view().backedUp() > sites.view().ownAddresses())<p class="space">The name of a client with a stand-in now means its machine at DR. Restore onto it first: the next backup is of that machine.</p>@endif
         <p class="space soft">@if(sites.linked())${SiteStatusSummary.title(sites.there())} answers, and cannot do harm@else If ${there} comes back on its own, it cannot do harm@endif: it is fenced as soon as it hears of this.</p>
       </section>
     @endif

@@ -10,5 +10,5 @@
   @endfor
 </ol>
 @if(visit.status().activeSite().equals("dr"))
-  <div class="notice warn gap">@template.kit.i("warn")<div><b>You restore from the DR site.</b> Everything that reached it is here; <a href="/dr">see what did not</a>. Files go to a client's stand-in (its replacement at DR). Clients without an address at DR can be restored onto another one.</div></div>
+  <div class="notice warn gap">@template.kit.i("warn")<div><b>You restore from the DR site.</b> Everything that reached it is here; <a href="/dr">see what did not</a>. Files go to a client's stand-in (its replacement at DR). Without one, they go to the client itself if it answers, or onto another client.</div></div>
 @endif

@@ -29,7 +29,7 @@
   </div></div>
   <p class="note row space">Try: @for(var example : model.examples().entrySet())<a href="${PageLinks.to("/replication", "identifier", example.getValue())}">${example.getKey()}</a> @endfor</p>
 </section>
-<section class="block" id="rows" data-live aria-labelledby="rows-title"><header><h2 id="rows-title">Rows</h2><span class="soft">${PageFormat.count(model.standIns(), "client")} with a DR address instead of a row; ${PageFormat.count(model.suspended())} without, suspended at DR</span></header>
+<section class="block" id="rows" data-live aria-labelledby="rows-title"><header><h2 id="rows-title">Rows</h2><span class="soft">${PageFormat.count(model.standIns(), "client")} with a DR address instead of a row; ${PageFormat.count(model.suspended())} without, suspended unless DR reaches them</span></header>
   @if(rows.all() == 0)
     <div class="empty">@template.kit.i("replication")<h3>No rows</h3><p>${twoSites ? "No address could be resolved at DR." : "They are written when the DR site is added."}</p>@if(!twoSites)@template.actions.link(visit, "site add", "Add the site", "dr", "btn")@endif</div>
   @else

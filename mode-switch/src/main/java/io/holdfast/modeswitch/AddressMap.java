@@ -118,7 +118,7 @@ public final class AddressMap {
     }
 
     /** The client whose local address is exactly this one. */
-    Optional<ClientAddress> clientAt(Endpoint local) {
+    public Optional<ClientAddress> clientAt(Endpoint local) {
         return Optional.ofNullable(clientAt.get(local));
     }
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param name unique among clients
  * @param address where its media agent listens at the local site, with a port
  * @param drAddress where its system at the DR site listens, with a port; a client without one is
- *     suspended in DR mode
+ *     suspended in DR mode, unless its own agent answers DR
  * @param sources what is backed up, for example {@code /home} and {@code /etc}: absolute paths, and named
  *     {@link Source}s such as {@code postgres://orders}
  * @param critical whether the business needs it at DR; kept as the category

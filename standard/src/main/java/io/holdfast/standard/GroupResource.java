@@ -1,6 +1,7 @@
 package io.holdfast.standard;
 
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -10,8 +11,12 @@ import java.util.UUID;
  * @param schedule name of a schedule resource
  * @param policy name of a policy resource
  * @param device name of the device resource that the clients' backups go to
+ * @param standInsOnly whether DR suspends its clients without a stand-in even if their own agents answer
  */
-public record GroupResource(String name, String schedule, String policy, String device) {
+public record GroupResource(
+        String name, String schedule, String policy, String device, boolean standInsOnly) {
+    private static final String STAND_INS_ONLY = "standInsOnly";
+
     /** Checks every field. */
     public GroupResource {
         ResourceInfo.require("group name", name);
@@ -20,19 +25,32 @@ public record GroupResource(String name, String schedule, String policy, String 
         ResourceInfo.require("group device", device);
     }
 
+    /** One whose clients DR backs up wherever it reaches them. */
+    public GroupResource(String name, String schedule, String policy, String device) {
+        this(name, schedule, policy, device, false);
+    }
+
     /** Reads a resource. @throws FormatException naming the resource and the key */
     public static GroupResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.GROUP);
         return new GroupResource(
-                resource.name(), info.text("schedule"), info.text("policy"), info.text("device"));
+                resource.name(),
+                info.text("schedule"),
+                info.text("policy"),
+                info.text("device"),
+                info.parse(
+                        STAND_INS_ONLY,
+                        info.optional(STAND_INS_ONLY).orElse("false"),
+                        BooleanParser::parse));
     }
 
     /** The resource of this view. */
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(
-                id,
-                Resource.Type.GROUP,
-                name,
-                Map.of("schedule", schedule, "policy", policy, "device", device));
+        Map<String, String> info =
+                new TreeMap<>(Map.of("schedule", schedule, "policy", policy, "device", device));
+        if (standInsOnly) {
+            info.put(STAND_INS_ONLY, "true");
+        }
+        return ResourceInfo.resource(id, Resource.Type.GROUP, name, info);
     }
 }

@@ -33,7 +33,9 @@ public final class ResourceFields {
                                     .toList()),
                     Map.entry(Resource.Type.ALERT, AlertResource.FIELDS),
                     Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),
-                    Map.entry(Resource.Type.GROUP, List.of("schedule", "policy", "device")),
+                    Map.entry(
+                            Resource.Type.GROUP,
+                            List.of("schedule", "policy", "device", "standInsOnly")),
                     Map.entry(
                             Resource.Type.DEVICE,
                             List.of("ip", "storage", "location", "storages", "moveRate")),

@@ -267,7 +267,7 @@ final class ApplyCommand extends ApiCommand {
                 lines.add(
                         "Client "
                                 + name
-                                + " has no DR address: after a failover, its backups are SUSPENDED.");
+                                + " has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.");
             } else if (atDr && field.before().isEmpty()) {
                 lines.add(
                         "The agent of "

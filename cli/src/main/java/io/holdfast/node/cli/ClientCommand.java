@@ -293,7 +293,7 @@ final class ClientCommand {
                                 + invited.result().text()
                                 + hint(client)
                                 + (lacksStandIn
-                                        ? "While DR is active it is SUSPENDED, unless it gets a stand-in (a replacement machine) there: holdfast client enrol "
+                                        ? "After a failover, DR backs it up if it is still reachable, and else it is SUSPENDED. To prepare a stand-in (a replacement machine) at DR: holdfast client enrol "
                                                 + name
                                                 + " --dr-address HOST\n"
                                         : ""));
@@ -307,7 +307,8 @@ final class ClientCommand {
             text.append("Client ").append(name).append(" is ").append(id).append(". ");
             text.append(AgentEnroller.start(enrolled.folders())).append(hint(client));
             if (client.drAddress().isEmpty() && !client.isDevice()) {
-                text.append("It has no DR address: after a failover, its backups are SUSPENDED.\n");
+                text.append(
+                        "It has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.\n");
             }
             output.saved(enrolled.stored().with(result), text.toString());
             return ExitCode.DONE;

@@ -20,7 +20,6 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.SiteAckProgress;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogReplicator;
-import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.raft.SubmitException;
@@ -44,10 +43,8 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -435,11 +432,9 @@ public final class LeaderBackgroundTasks
 
     /** In one lineage (P3) nobody else has written who is suspended at this site. */
     private void ensureSuspended() throws InterruptedException {
-        Map<UUID, String> suspended = new TreeMap<>();
-        ApiViewFactory.suspended(StateQueries.in(log.state()), site)
-                .forEach(s -> suspended.put(s.client(), s.reason()));
-        if (!log.state().suspended().equals(suspended)) {
-            log.submitWhileLeading(new StateCommand.SetSuspended(suspended), UUID.randomUUID());
+        StateCommand.SetSuspended now = StateQueries.in(log.state()).suspensions(site);
+        if (!log.state().suspended().equals(now.clients())) {
+            log.submitWhileLeading(now, UUID.randomUUID());
         }
     }
 

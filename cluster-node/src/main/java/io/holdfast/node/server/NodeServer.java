@@ -64,6 +64,7 @@ import io.holdfast.node.site.RaftGroupMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.site.SiteSwitchService;
 import io.holdfast.node.site.SiteSwitchSteps;
+import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.MasterBackupRecordFile;
 import io.holdfast.node.state.MixedVersionGuard;
@@ -83,19 +84,16 @@ import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.site.HostHealthReport;
-import io.holdfast.replication.site.NodeSiteStatus;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteRpcService;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
-import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.GrpcServerHost;
-import io.holdfast.transport.tls.HandshakeLimiter;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.RevocationList;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -103,9 +101,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -128,7 +124,6 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeServer.class);
-    private static final String VERSION = Release.CURRENT.toString();
 
     private final List<AutoCloseable> started = new ArrayList<>();
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -326,14 +321,21 @@ final class NodeServer implements AutoCloseable {
                         clock);
         AlertService alerts = new AlertService(config, tls.key(), log, watch, clock);
         Supplier<HostHealthReport> machine =
-                () -> machine(clock.instant(), disks, storage, alerts, certificatesRef.get());
+                () ->
+                        NodeSelfReport.machine(
+                                clock.instant(),
+                                disks,
+                                storage,
+                                alerts,
+                                certificatesRef.get(),
+                                alarms());
         NodeSiteRpcHandler handler =
                 new NodeSiteRpcHandler(
                         raft,
                         guard,
                         sender,
                         () ->
-                                status(
+                                NodeSelfReport.status(
                                         site,
                                         log,
                                         watch,
@@ -501,11 +503,13 @@ final class NodeServer implements AutoCloseable {
         TopologyManager roster = new TopologyManager(raft, log, watch, controller::state);
         services.removesSites(roster::finishRemoval);
 
+        SurvivorMonitor survivors = own(new SurvivorMonitor(site, log, peers, controller::serves));
         NodeApiService api =
                 new NodeApiService(
                         config.node(),
                         log,
                         controller,
+                        survivors,
                         jobs,
                         journal,
                         marker,
@@ -567,10 +571,11 @@ final class NodeServer implements AutoCloseable {
         own(alerts).start(controller, collector);
         storage.start(controller.tempo());
         certificates.start(controller.tempo());
+        survivors.start();
         own(sync).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));
         parts.add(new PieceListService(api.serving(), log, peers, marker, status));
-        parts.add(new DrStatusService(log, watch, controller, mbrFile::current, clock));
+        parts.add(new DrStatusService(log, watch, controller, survivors, mbrFile::current, clock));
         parts.add(finder);
         parts.addAll(api.parts());
         parts.add(new GroupRestoreService(api.serving(), log, peers, clock));
@@ -645,41 +650,6 @@ final class NodeServer implements AutoCloseable {
     /** What this node has raised. */
     List<SecurityAlarmLog.Alarm> alarms() {
         return raised.get();
-    }
-
-    private static NodeSiteStatus status(
-            Site site,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
-            SiteStateMachineDriver controller,
-            StoreReplicationService shipping,
-            HostHealthReport machine) {
-        return new NodeSiteStatus(
-                site,
-                controller == null ? "BOOT" : controller.role(),
-                Optional.of(log.lineage()),
-                watch.lastContactMicros().orElse(0L),
-                VERSION,
-                shipping.report(),
-                machine,
-                controller == null ? 0 : controller.state().config().revision());
-    }
-
-    private HostHealthReport machine(
-            Instant now,
-            DiskSpaceMonitor disks,
-            StorageWiring storage,
-            AlertService alerts,
-            @Nullable CertificateManager certificates) {
-        return new HostHealthReport(
-                ChronoUnit.MICROS.between(Instant.EPOCH, now),
-                disks.look(),
-                certificates == null ? List.of() : certificates.ending(),
-                alerts.mute(),
-                storage.folder().flatMap(FolderChunkStore::bucket).map(ChunkStoreServer::bucket),
-                storage.intake(disks),
-                HandshakeLimiter.floods(),
-                alarms());
     }
 
     @Override

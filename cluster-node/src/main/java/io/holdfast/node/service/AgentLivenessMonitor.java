@@ -1,6 +1,7 @@
 package io.holdfast.node.service;
 
 import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.node.view.HealthChecks.Fact;
@@ -9,9 +10,6 @@ import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
@@ -46,7 +44,6 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     private static final Duration NEW_AGENTS = Duration.ofSeconds(3);
 
     private static final Duration NEW_FOR = Duration.ofHours(1);
-    private static final int PATIENCE_MILLIS = 5_000;
 
     private record Silence(Endpoint address, long sinceMicros, long triedMicros) {}
 
@@ -79,19 +76,9 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     public static AgentLivenessMonitor start(
             Site site, Supplier<ClusterState> record, InstantSource clock) {
         AgentLivenessMonitor watch =
-                new AgentLivenessMonitor(site, record, AgentLivenessMonitor::listens, clock);
+                new AgentLivenessMonitor(site, record, NodeRpcClients::listens, clock);
         watch.thread.start();
         return watch;
-    }
-
-    static boolean listens(Endpoint agent) {
-        try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(agent.host(), agent.requirePort()), PATIENCE_MILLIS);
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     private void run() {
@@ -192,7 +179,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         return lookup.client(id)
                 .filter(client -> state.epoch().site() == site)
                 .filter(_ -> !state.revokedSince().test(id, state.backedMicros(id).orElse(0L)))
-                .filter(client -> StateQueries.unbacked(client.view(), site).isEmpty())
+                .filter(client -> lookup.unbacked(client, site).isEmpty())
                 .filter(client ->
                         JobScheduler.schedule(lookup, client).isPresent()
                                 || isNeverReached(state, id))

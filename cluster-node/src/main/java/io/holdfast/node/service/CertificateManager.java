@@ -338,13 +338,13 @@ public final class CertificateManager implements AutoCloseable {
                 false);
     }
 
-    /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device. */
+    /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device or a survivor. */
     private Site keySite(Resource client) {
         StateQueries lookup = StateQueries.in(record.get());
         return config.site() == Site.DR
                         && lookup.state().epoch().site() == Site.DR
                         && lookup.client(client.id())
-                                .filter(c -> c.view().isAtNeitherSite())
+                                .filter(c -> c.view().isAtNeitherSite() || lookup.isSurvivor(c))
                                 .isPresent()
                 ? Site.LOCAL
                 : config.site();

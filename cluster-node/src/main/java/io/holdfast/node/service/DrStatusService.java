@@ -7,6 +7,7 @@ import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.SiteSwitchViews;
@@ -31,6 +32,7 @@ public final class DrStatusService implements DisasterApi {
     private final RaftClusterStateStore log;
     private final PeerMonitor watch;
     private final SiteStateMachineDriver controller;
+    private final SurvivorMonitor survivors;
     private final Supplier<Mbr> mbr;
     private final InstantSource clock;
 
@@ -38,6 +40,7 @@ public final class DrStatusService implements DisasterApi {
             RaftClusterStateStore log,
             PeerMonitor watch,
             SiteStateMachineDriver controller,
+            SurvivorMonitor survivors,
             Supplier<Mbr> mbr,
             InstantSource clock) {
         this.self = controller.state().config().self();
@@ -45,6 +48,7 @@ public final class DrStatusService implements DisasterApi {
         this.log = log;
         this.watch = watch;
         this.controller = controller;
+        this.survivors = survivors;
         this.mbr = mbr;
         this.clock = clock;
     }
@@ -54,16 +58,15 @@ public final class DrStatusService implements DisasterApi {
         ClusterState state = log.state();
         Epoch epoch = controller.epoch();
         Site active = epoch.site();
+        StateQueries lookup = StateQueries.in(state);
         List<StateQueries.Client> clients =
                 active == Site.LOCAL
                         ? List.of()
-                        : StateQueries.in(state).clients().stream()
-                                .filter(c -> !c.view().retired())
-                                .toList();
+                        : lookup.clients().stream().filter(c -> !c.view().retired()).toList();
         int waiting =
                 (int)
                         clients.stream()
-                                .filter(c -> StateQueries.suspension(c.view(), active).isPresent())
+                                .filter(c -> lookup.suspension(c, active).isPresent())
                                 .count();
         return new StandingView(
                 mbr.get().name(),
@@ -83,7 +86,8 @@ public final class DrStatusService implements DisasterApi {
                 state.autoFailover() && mbr.get().has(Site.WITNESS),
                 state.isAbandoned(active.peer()),
                 clients.size() - waiting,
-                waiting);
+                waiting,
+                (int) clients.stream().filter(lookup::isSurvivor).count());
     }
 
     private StandingView.Side side(ClusterState state, Site which) {
@@ -122,6 +126,7 @@ public final class DrStatusService implements DisasterApi {
                     "Node " + self + " has not received the cluster state yet",
                     "Ask another node, or try again; see: holdfast status");
         }
-        return SiteSwitchViews.of(state, controller.epoch().site().peer());
+        return SiteSwitchViews.of(
+                survivors.expected(StateQueries.in(state)), controller.epoch().site().peer());
     }
 }

@@ -185,7 +185,7 @@ public final class FileSearchService implements FindApi {
         if (meant.isEmpty()) {
             return;
         }
-        if (StateQueries.suspension(client.view(), lookup.state().epoch().site()).isPresent()) {
+        if (lookup.suspension(client, lookup.state().epoch().site()).isPresent()) {
             found.gap(
                     name,
                     Cause.SILENT,

@@ -192,7 +192,7 @@ final class JobService {
     }
 
     static void requireNotSuspended(StateQueries lookup, Client client) {
-        StateQueries.suspension(client.view(), lookup.state().epoch().site())
+        lookup.suspension(client, lookup.state().epoch().site())
                 .ifPresent(why -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,

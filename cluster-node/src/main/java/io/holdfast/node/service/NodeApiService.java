@@ -44,6 +44,7 @@ import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.rehearsal.RehearsalRunner;
 import io.holdfast.node.retention.GcCoordinator;
 import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -90,6 +91,7 @@ public final class NodeApiService implements CoreApi {
     private final String self;
     private final RaftClusterStateStore log;
     private final SiteStateMachineDriver site;
+    private final SurvivorMonitor survivors;
     private final JobProgressTracker journal;
     private final StatusService status;
     private final NodeMetrics metrics;
@@ -112,6 +114,7 @@ public final class NodeApiService implements CoreApi {
             String self,
             RaftClusterStateStore log,
             SiteStateMachineDriver site,
+            SurvivorMonitor survivors,
             JobRunner jobs,
             JobProgressTracker journal,
             DrProtectionRecorder marker,
@@ -130,6 +133,7 @@ public final class NodeApiService implements CoreApi {
         this.self = self;
         this.log = log;
         this.site = site;
+        this.survivors = survivors;
         this.journal = journal;
         this.status = status;
         this.router = new LeaderRouter(self, log, site, acks, nodes);
@@ -346,12 +350,12 @@ public final class NodeApiService implements CoreApi {
     @Override
     public PreflightView failoverPreflight() {
         router.wake();
-        return site.preflight().alsoSeen(status.deadHere());
+        return survivors.preflight(site::preflight).alsoSeen(status.deadHere());
     }
 
     @Override
     public FailoverView failover(Requests.Failover request) {
-        return site.failover(request);
+        return survivors.completed(site.failover(request));
     }
 
     @Override

@@ -206,7 +206,10 @@ final class PieceService {
                         .setReader(WireCodec.bytes(reader.id()))
                         .build();
         Optional<Endpoint> local =
-                Optional.of(own.view().address()).filter(_ -> state.epoch().site() != Site.DR);
+                Optional.of(own.view().address())
+                        .filter(_ ->
+                                state.epoch().site() != Site.DR
+                                        || StateQueries.in(state).isSurvivor(own));
         for (Endpoint agent :
                 Stream.concat(local.stream(), own.view().drAddress().stream()).toList()) {
             try {
@@ -242,7 +245,7 @@ final class PieceService {
         Client via =
                 lookup.client(
                         request.via() == null ? row.record().client().toString() : request.via());
-        StateQueries.suspension(via.view(), lookup.state().epoch().site())
+        lookup.suspension(via, lookup.state().epoch().site())
                 .ifPresent(why -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,

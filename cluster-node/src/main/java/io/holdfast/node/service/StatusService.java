@@ -405,7 +405,7 @@ public final class StatusService {
     private static List<StatusView.ClientState> clients(StateQueries lookup, Site active) {
         List<StatusView.ClientState> clients = new ArrayList<>();
         for (StateQueries.Client client : lookup.clients()) {
-            Optional<String> why = StateQueries.unbacked(client.view(), active);
+            Optional<String> why = lookup.unbacked(client, active);
             clients.add(
                     new StatusView.ClientState(
                             client.id(),

@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.standard.Endpoint;
@@ -106,9 +107,9 @@ class AgentLivenessMonitorTest {
         Endpoint address;
         try (ServerSocket agent = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             address = Endpoint.of("127.0.0.1", agent.getLocalPort());
-            assertThat(AgentLivenessMonitor.listens(address)).isTrue();
+            assertThat(NodeRpcClients.listens(address)).isTrue();
         }
-        assertThat(AgentLivenessMonitor.listens(address)).isFalse();
+        assertThat(NodeRpcClients.listens(address)).isFalse();
     }
 
     @Test

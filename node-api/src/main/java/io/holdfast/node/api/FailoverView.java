@@ -37,4 +37,21 @@ public record FailoverView(
         goOn = List.copyOf(goOn);
         suspended = List.copyOf(suspended);
     }
+
+    /** The same, with another fate of the clients. */
+    public FailoverView withClients(
+            List<IdentifierView> rewritten, List<String> goOn, List<SuspendedView> suspended) {
+        return new FailoverView(
+                operation,
+                steps,
+                writableMillis,
+                previousEpoch,
+                epoch,
+                previousLineage,
+                lineage,
+                lossLedger,
+                rewritten,
+                goOn,
+                suspended);
+    }
 }

@@ -59,6 +59,27 @@ public record PreflightView(
         REFUSED
     }
 
+    /** The same, with another fate of the clients. */
+    public PreflightView withClients(
+            List<String> goOn, List<SuspendedView> suspended, List<IdentifierView> unmapped) {
+        return new PreflightView(
+                node,
+                site,
+                role,
+                epoch,
+                nextEpoch,
+                verdict,
+                refusals,
+                seen,
+                replication,
+                replicationSince,
+                lastContact,
+                lossLedger,
+                goOn,
+                suspended,
+                unmapped);
+    }
+
     /** The same, with more findings. */
     public PreflightView alsoSeen(List<String> more) {
         return new PreflightView(

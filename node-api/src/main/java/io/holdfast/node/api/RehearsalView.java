@@ -125,7 +125,7 @@ public record RehearsalView(
      *
      * @param critical whether its backups must go on
      * @param fate {@code GOES_ON}, {@code SUSPENDED} or {@code REFUSED}
-     * @param agent where its agent is at this site; absent when it has none
+     * @param agent where its agent is at this site, or the own agent of a {@code SUSPENDED} client if that answers; else absent
      * @param agentAnswers whether that agent answered
      * @param identifiers each logical identifier, and as it would be dialled or why not
      * @param reason why it would not go on; empty when it would

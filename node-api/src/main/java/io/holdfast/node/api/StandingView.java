@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param automatic whether a witness lets the passive site take over automatically
  * @param abandoned whether the passive site was declared lost permanently
  * @param backedUp clients that are backed up at DR; 0 while local is active
- * @param waiting clients that are suspended until the local site is back
+ * @param waiting clients that are suspended
+ * @param survivors of those that are backed up at DR, how many at their own address; absent from an older node
  */
 public record StandingView(
         String name,
@@ -39,7 +40,51 @@ public record StandingView(
         boolean automatic,
         boolean abandoned,
         int backedUp,
-        int waiting) {
+        int waiting,
+        @Nullable Integer survivors) {
+    /** One without survivors. */
+    public StandingView(
+            String name,
+            String node,
+            String site,
+            Moment now,
+            String epoch,
+            boolean hasRecord,
+            Side active,
+            Side passive,
+            @Nullable Change change,
+            boolean inSync,
+            int backupsAtRisk,
+            boolean needsSignature,
+            boolean automatic,
+            boolean abandoned,
+            int backedUp,
+            int waiting) {
+        this(
+                name,
+                node,
+                site,
+                now,
+                epoch,
+                hasRecord,
+                active,
+                passive,
+                change,
+                inSync,
+                backupsAtRisk,
+                needsSignature,
+                automatic,
+                abandoned,
+                backedUp,
+                waiting,
+                null);
+    }
+
+    /** How many clients DR backs up at their own address. */
+    public int ownAddresses() {
+        return survivors == null ? 0 : survivors;
+    }
+
     /**
      * One site.
      *

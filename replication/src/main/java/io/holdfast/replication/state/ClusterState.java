@@ -412,7 +412,18 @@ public final class ClusterState {
         return s.journal.audit.values().toList();
     }
 
-    /** The clients that are not backed up in this epoch, with the reason. */
+    /** Whether DR is active and has recorded that this client's own agent answers it. */
+    public boolean isSurvivor(UUID client) {
+        return epoch().site() == Site.DR
+                && s.site.suspended.get(client).filter(String::isEmpty).isPresent();
+    }
+
+    /** All clients for which {@link #isSurvivor} holds. */
+    public Set<UUID> survivors() {
+        return suspended().keySet().stream().filter(this::isSurvivor).collect(Collectors.toSet());
+    }
+
+    /** What the last {@link StateCommand.SetSuspended} has recorded. */
     public java.util.Map<UUID, String> suspended() {
         java.util.Map<UUID, String> map = new java.util.TreeMap<>();
         s.site.suspended.forEach(e -> map.put(e.getKey(), e.getValue()));

@@ -172,11 +172,14 @@ public sealed interface StateCommand {
     record SwitchAbort(String reason) implements StateCommand {}
 
     /**
-     * The clients that are not backed up in this epoch, all of them.
+     * The clients that have no stand-in or are retired, all of them, and whether each is backed up in this epoch.
      *
-     * @param clients client resource to reason
+     * @param clients client resource to the reason why it is not backed up, or to {@link #SURVIVOR}
      */
     record SetSuspended(Map<UUID, String> clients) implements StateCommand {
+        /** No reason: the client's own agent answers DR. Release 0.2 stores this like any reason, and ignores it. */
+        public static final String SURVIVOR = "";
+
         /** Copies the map, sorted. */
         public SetSuspended {
             clients = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(clients));

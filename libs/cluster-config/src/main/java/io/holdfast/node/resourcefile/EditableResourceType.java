@@ -137,7 +137,11 @@ public enum EditableResourceType {
                     "schedule", Resource.Type.SCHEDULE, "When its clients are backed up."),
             ResourceField.naming(
                     "policy", Resource.Type.POLICY, "How long their backups are kept."),
-            ResourceField.naming("device", Resource.Type.DEVICE, "Where their backups go.")),
+            ResourceField.naming("device", Resource.Type.DEVICE, "Where their backups go."),
+            ResourceField.optional(
+                    "standInsOnly",
+                    ResourceField.TRUTH,
+                    "While DR is active, suspend its clients without a stand-in even if DR can reach them.")),
     /** A system whose data is backed up. */
     CLIENT(
             Resource.Type.CLIENT,
@@ -149,7 +153,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "drAddress",
                     "HOST:PORT",
-                    "Where the agent of its DR system listens. Without: suspended in DR."),
+                    "Where the agent of its DR system listens. Without: DR backs up the client itself if it answers, and else suspends it."),
             ResourceField.optional(
                     "critical",
                     ResourceField.TRUTH,

@@ -184,8 +184,7 @@ final class DueBackupQueue {
                 .values()
                 .removeIf(turn ->
                         lookup.client(turn.client())
-                                .filter(client ->
-                                        StateQueries.unbacked(client.view(), active).isEmpty())
+                                .filter(client -> lookup.unbacked(client, active).isEmpty())
                                 .filter(client -> turn.window().equals(turns.open(client)))
                                 .isEmpty());
         if (scheduled.size() < before) {

@@ -132,9 +132,7 @@ public final class JobDrainPlanner {
                 .filter(JobRecord::awaitsSuccessor)
                 .filter(j ->
                         lookup.client(j.client())
-                                .filter(c ->
-                                        StateQueries.unbacked(c.view(), state.epoch().site())
-                                                .isEmpty())
+                                .filter(c -> lookup.unbacked(c, state.epoch().site()).isEmpty())
                                 .isPresent())
                 .toList();
     }

@@ -342,6 +342,9 @@ public final class JobPlanner {
         }
         optional.put("job", job.id().toString());
         optional.put("epoch", job.epoch().toString());
+        if (job.epoch().site() == Site.DR && client.view().drAddress().isEmpty()) {
+            optional.put(NamedSourcePlanner.OWN_AGENT, "true");
+        }
         return new CatalogRecord(
                 pieceOf(job.job()).orElseThrow(),
                 client.id(),
@@ -414,7 +417,7 @@ public final class JobPlanner {
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
                                 .setBytesPerSecond(rules.bandwidth().orElse(0L))
                                 .addAllNamed(NamedSourcePlanner.ordered(lookup, pair.input()))
-                                .setBefore(NamedSourcePlanner.before(lookup.state(), job))
+                                .setBefore(NamedSourcePlanner.before(lookup.state(), job, row))
                                 .addAllMounted(MissingSourceDetector.mounted(lookup.state(), job)))
                 .build();
     }
@@ -502,7 +505,9 @@ public final class JobPlanner {
                                 lookup.state()
                                         .revokedSince()
                                         .test(row.client(), row.backupTimeMicros()))
-                        .setElsewhere(NamedSourcePlanner.isFromElsewhere(row, job))
+                        .setElsewhere(
+                                NamedSourcePlanner.isFromElsewhere(
+                                        row, job, clientOf(lookup, job).view()))
                         .addAllOwnSource(NamedSourcePlanner.ownAtTarget(lookup, row, job))
                         .setDryRun(pair.output().params().contains(DRY_RUN));
         restore.setTrusted(

@@ -545,10 +545,12 @@ public final class JobRunner implements AutoCloseable {
 
     private void refuseOvertaken(JobRecord job, HigherEpoch e) throws InterruptedException {
         String message =
-                "The agent follows a failover that no node of the cluster knows of: "
-                        + e.getMessage();
+                "The agent follows a failover that this node does not know of: " + e.getMessage();
         alarms.raise(ends.subject(job), SecurityAlarmSink.FOREIGN_EPOCH, message);
-        ends.refuse(job, message + ". Check that machine, then reinstall its agent");
+        ends.refuse(
+                job,
+                message
+                        + ". If DR has taken over, it backs this client up now. If not, check that machine, then reinstall its agent");
     }
 
     /**

@@ -68,6 +68,7 @@ public final class JobScheduler {
     private Instant checked;
     private Instant nextLook = Instant.MIN;
     private @Nullable Epoch led;
+    private Set<UUID> survivors = Set.of();
     private final DueBackupQueue waiting = new DueBackupQueue();
     private Predicate<UUID> isAtWork = _ -> true;
     private Supplier<Set<Endpoint>> silentCatalogs = Set::of;
@@ -116,6 +117,14 @@ public final class JobScheduler {
             waiting.clear();
             backed(lookup).forEach(client -> makeUp(lookup, turns, client));
         }
+        // A survivor answers some time after the failover, or after its own outage.
+        Set<UUID> before = survivors;
+        survivors = lookup.state().survivors();
+        survivors.stream()
+                .filter(id -> !paused && !before.contains(id))
+                .flatMap(id -> lookup.client(id).stream())
+                .filter(lookup::isSurvivor)
+                .forEach(client -> makeUp(lookup, turns, client));
         // A schedule is read once for its group, not for each of its clients.
         Map<String, Optional<Instant>> starts = new HashMap<>();
         for (Client client : lookup.clients()) {
@@ -143,7 +152,7 @@ public final class JobScheduler {
     }
 
     private static boolean isBacked(StateQueries lookup, Client client) {
-        return StateQueries.unbacked(client.view(), lookup.state().epoch().site()).isEmpty();
+        return lookup.unbacked(client, lookup.state().epoch().site()).isEmpty();
     }
 
     /** Lets a client wait for its turn at one start of its schedule. */

@@ -11,6 +11,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.List;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Plans the parts of jobs that concern named {@link Source}s, such as databases. Has no method-specific logic except for files. Pure. */
 final class NamedSourcePlanner {
+    /** The field of a row that was made while DR was active, but not by a stand-in. */
+    static final String OWN_AGENT = "ownAgent";
+
     /** Each reads what the other has dumped. */
     private static final Set<String> MYSQL = Set.of("mariadb", "mysql");
 
@@ -101,21 +105,27 @@ final class NamedSourcePlanner {
     }
 
     /**
-     * Whether a restore gives a dump to another machine than the one that made it: to the client's agent at the other site, or
+     * Whether a restore gives a dump to another machine than the one that made it: from the client to its stand-in or the reverse, or
      * to another server of the same agent. Whoever has stolen the one must not get the other by that.
      */
-    static boolean isFromElsewhere(CatalogRecord row, JobRecord restore) {
+    static boolean isFromElsewhere(CatalogRecord row, JobRecord restore, ClientResource target) {
         Identifier output = restore.job().pairs().getFirst().output();
         Optional<Identifier> dumped =
                 sourceAt(row, path(row, output.param("from").orElse(null)))
                         .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
-        return !row.optional()
-                        .getOrDefault("epoch", "")
-                        .endsWith("." + restore.epoch().site().word())
+        Site machine = target.drAddress().isPresent() ? restore.epoch().site() : Site.LOCAL;
+        return !isMadeAt(row, machine)
                 || dumped.filter(input ->
                                 !server(input).equals(server(output))
                                         || isOtherMethod(input, output))
                         .isPresent();
+    }
+
+    /** Whether a backup was made by its client's machine at a site. */
+    private static boolean isMadeAt(CatalogRecord row, Site machine) {
+        return row.optional().containsKey(OWN_AGENT)
+                ? machine == Site.LOCAL
+                : row.optional().getOrDefault("epoch", "").endsWith("." + machine.word());
     }
 
     /** MariaDB and MySQL read each other's dumps, and have servers of their own. */
@@ -237,7 +247,8 @@ final class NamedSourcePlanner {
      * The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. None from before a
      * revocation, and none of the other site's machine: a malicious dump would live on in an honest piece.
      */
-    static ByteString before(ClusterState state, JobRecord backup) {
+    static ByteString before(ClusterState state, JobRecord backup, CatalogRecord planned) {
+        Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
         BiPredicate<UUID, Long> revoked = state.revokedSince();
         return WireCodec.bytes(
                 Source.allOf(backup.job().pairs().getFirst().input()).stream()
@@ -246,7 +257,10 @@ final class NamedSourcePlanner {
                                 JobPlanner.known(state, backup)
                                         .filter(job ->
                                                 !revoked.test(job.client(), job.openedMicros()))
-                                        .filter(job -> job.epoch().site() == backup.epoch().site())
+                                        .filter(job ->
+                                                job.row()
+                                                        .filter(r -> isMadeAt(r, machine))
+                                                        .isPresent())
                                         .filter(job ->
                                                 job.row().filter(r -> has(r, source)).isPresent())
                                         .limit(1))

@@ -141,7 +141,7 @@ public record RpoCompliance(
 
     private static Optional<Duration> target(StateQueries lookup, Client client) {
         try {
-            return StateQueries.unbacked(client.view(), lookup.state().epoch().site()).isPresent()
+            return lookup.unbacked(client, lookup.state().epoch().site()).isPresent()
                     ? Optional.empty()
                     : Optional.of(lookup.policy(client)).flatMap(PolicyResource::rpo);
         } catch (ApiException e) {

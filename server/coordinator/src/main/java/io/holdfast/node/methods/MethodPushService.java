@@ -388,7 +388,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     /** Where a client's agent of this site listens. A device takes no packages. */
     private Optional<Endpoint> address(Client client) {
-        return (site == Site.DR ? client.view().drAddress() : Optional.of(client.view().address()))
+        boolean standIn = site == Site.DR && !StateQueries.in(record.get()).isSurvivor(client);
+        return (standIn ? client.view().drAddress() : Optional.of(client.view().address()))
                 .filter(_ -> site != Site.WITNESS && !client.view().isDevice());
     }
 

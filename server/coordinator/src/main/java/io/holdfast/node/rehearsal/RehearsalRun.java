@@ -33,6 +33,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -42,10 +43,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -85,6 +89,10 @@ final class RehearsalRun {
     private final List<String> problems = new ArrayList<>();
     private final List<String> gaps = new ArrayList<>();
     private final Map<UUID, Endpoint> answering = new HashMap<>();
+
+    /** Clients without a stand-in whose own agent answers. They are in production, so they restore no samples. */
+    private final Set<UUID> reachable = ConcurrentHashMap.newKeySet();
+
     private long stepNanos = startNanos;
     private long commandNanos = startNanos;
     private @Nullable Epoch sandboxEpoch;
@@ -213,15 +221,21 @@ final class RehearsalRun {
                 .isPresent();
     }
 
-    /** Asks every agent of this site whether it is there; all at once. */
+    /** Asks every agent that this site would use whether it is there; all at once. */
     private void greet(RehearsalSandbox sandbox, StateQueries lookup, RequestContext context)
             throws InterruptedException {
         Map<UUID, Endpoint> asked = new HashMap<>();
         for (Client client : lookup.clients()) {
-            if (StateQueries.suspension(client.view(), config.site()).isEmpty()) {
+            if (lookup.suspension(client, config.site()).isEmpty()) {
                 lookup.at(client.view().address(), config.site())
                         .ifPresent(at -> asked.put(client.id(), at));
             }
+        }
+        Set<UUID> own = new HashSet<>();
+        for (Client client :
+                config.site() == Site.DR ? lookup.possibleSurvivors() : List.<Client>of()) {
+            own.add(client.id());
+            asked.put(client.id(), client.view().address());
         }
         HelloRequest hello = HelloRequest.newBuilder().setContext(context).build();
         try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -229,8 +243,12 @@ final class RehearsalRun {
                     callers.execute(() -> {
                         try {
                             var _ = agent(sandbox, at, client, HELLO).hello(hello);
-                            synchronized (answering) {
-                                answering.put(client, at);
+                            if (own.contains(client)) {
+                                reachable.add(client);
+                            } else {
+                                synchronized (answering) {
+                                    answering.put(client, at);
+                                }
                             }
                         } catch (StatusRuntimeException e) {
                             LOG.info(
@@ -260,7 +278,7 @@ final class RehearsalRun {
                         .toList();
         for (Client client : sorted) {
             boolean critical = client.view().critical();
-            Optional<String> suspended = StateQueries.suspension(client.view(), config.site());
+            Optional<String> suspended = lookup.suspension(client, config.site());
             List<IdentifierView> identifiers =
                     ApiViewFactory.identifiers(lookup, client).stream().map(lookup::view).toList();
             String refused =
@@ -269,7 +287,11 @@ final class RehearsalRun {
                             .filter(java.util.Objects::nonNull)
                             .findFirst()
                             .orElse("");
-            String reason = suspended.orElse(refused);
+            boolean reached = reachable.contains(client.id());
+            String reason =
+                    reached
+                            ? "if lost with its site. Its own agent answers DR, so it goes on if it survives"
+                            : suspended.orElse(refused);
             String fate =
                     suspended.isPresent() ? "SUSPENDED" : refused.isEmpty() ? "GOES_ON" : "REFUSED";
             Endpoint at = answering.get(client.id());
@@ -277,7 +299,7 @@ final class RehearsalRun {
                 problem(
                         "Critical client "
                                 + client.view().name()
-                                + " would not continue: "
+                                + (reached ? " would not continue " : " would not continue: ")
                                 + reason);
             } else if (fate.equals("REFUSED")) {
                 gap("Client " + client.view().name() + " would not continue: " + reason);
@@ -300,10 +322,11 @@ final class RehearsalRun {
                                 client.view().name(),
                                 critical,
                                 fate,
-                                lookup.at(client.view().address(), config.site())
+                                lookup.assuming(reachable)
+                                        .at(client.view().address(), config.site())
                                         .map(Endpoint::toString)
                                         .orElse(null),
-                                at != null,
+                                at != null || reached,
                                 identifiers,
                                 reason));
             }

@@ -12,7 +12,6 @@ import io.holdfast.node.api.Counts;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.site.SiteSwitchSteps;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.raft.CommittedWrite;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
@@ -29,9 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 
@@ -182,17 +179,8 @@ final class SandboxFailover {
                 SiteSwitchSteps.seed(
                         sandbox.raft(), sandbox.tail(), lineage, epoch, kind, REASON, REASON, 0);
         steps.accept("epoch change", epoch + " committed in the sandbox's lineage");
-        Map<UUID, String> suspended = new TreeMap<>();
-        ApiViewFactory.suspended(StateQueries.in(seeded), site)
-                .forEach(s -> suspended.put(s.client(), s.reason()));
-        var _ =
-                RaftHost.await(
-                        sandbox.raft()
-                                .submit(
-                                        lineage,
-                                        epoch,
-                                        new StateCommand.SetSuspended(suspended),
-                                        UUID.randomUUID()));
-        steps.accept("rewrite map", Counts.of(suspended.size(), "client") + " suspended");
+        StateCommand.SetSuspended suspended = StateQueries.in(seeded).suspensions(site);
+        var _ = RaftHost.await(sandbox.raft().submit(lineage, epoch, suspended, UUID.randomUUID()));
+        steps.accept("rewrite map", Counts.of(suspended.clients().size(), "client") + " suspended");
     }
 }

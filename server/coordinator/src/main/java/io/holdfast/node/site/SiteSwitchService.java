@@ -7,7 +7,6 @@ import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.PreflightView;
@@ -30,9 +29,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -438,12 +435,9 @@ public final class SiteSwitchService {
                 actions.seed(lineage, epoch, kind, reason, operator, forced ? lastContact() : 0);
         log.use(lineage);
         step("epoch change", "committed in lineage " + lineage);
-        Map<UUID, String> suspended = new TreeMap<>();
-        ApiViewFactory.suspended(StateQueries.in(state), site)
-                .forEach(s -> suspended.put(s.client(), s.reason()));
         log.submitOnceLed(
-                new StateCommand.SetSuspended(suspended), operation("suspended/" + epoch));
-        step("rewrite map", Counts.of(suspended.size(), "client") + " suspended");
+                StateQueries.in(state).suspensions(site), operation("suspended/" + epoch));
+        step("rewrite map", site == Site.DR ? "addresses lead to DR" : "addresses lead to local");
     }
 
     /** The change of epoch in the same lineage (P3); the machine hears of it when it is applied. */

@@ -1,6 +1,8 @@
 package io.holdfast.node.state;
 
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.Ticket;
@@ -39,6 +41,9 @@ import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -56,6 +61,8 @@ import java.util.function.Supplier;
 public final class NodeRpcClients implements AutoCloseable {
     /** Agents tell of one thing at a time; whoever owns one must not fill this process' memory. */
     private static final int MAX_AGENT_MESSAGE = 1 << 20;
+
+    private static final int CONNECT_MILLIS = 5_000;
 
     /** In no certificate. */
     private static final String NOBODY = "(no node of the MBR)";
@@ -142,6 +149,44 @@ public final class NodeRpcClients implements AutoCloseable {
                 client.toString(),
                 twin(endpoint, client),
                 alarms);
+    }
+
+    /** Whether anything accepts a TCP connection at an agent's address. */
+    public static boolean listens(Endpoint agent) {
+        try (Socket socket = new Socket()) {
+            socket.connect(
+                    new InetSocketAddress(agent.host(), agent.requirePort()), CONNECT_MILLIS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Whether a client's agent answers at an address. Changes nothing there, not even its epoch. Another machine raises no alarm,
+     * because the two sites may use the same addresses.
+     */
+    public boolean answers(Endpoint endpoint, UUID client, Duration deadline) {
+        ManagedChannel channel =
+                GrpcTls.channel(
+                        endpoint,
+                        tls,
+                        PeerIdentity.AGENT,
+                        client.toString(),
+                        twin(endpoint, client),
+                        (_, _, _) -> {});
+        try {
+            var _ =
+                    MediaAgentGrpc.newBlockingStub(channel)
+                            .withMaxInboundMessageSize(MAX_AGENT_MESSAGE)
+                            .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS)
+                            .describe(DescribeRequest.newBuilder().setContext(context()).build());
+            return true;
+        } catch (StatusRuntimeException e) {
+            return false;
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     /**

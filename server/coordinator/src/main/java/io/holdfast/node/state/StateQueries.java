@@ -8,6 +8,7 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.FailedOverStorage;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
@@ -28,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
@@ -62,7 +64,12 @@ public final class StateQueries {
     /** The only clients that {@link #clients} lists; null for all. */
     private final @Nullable List<UUID> only;
 
-    private StateQueries(ClusterState state, @Nullable List<UUID> only) {
+    /** The survivors to use instead of the recorded ones; null for those. */
+    private final @Nullable Set<UUID> assumed;
+
+    private StateQueries(
+            ClusterState state, @Nullable List<UUID> only, @Nullable Set<UUID> assumed) {
+        this.assumed = assumed;
         this.state = state;
         this.only = only;
         this.placement = new EndpointSiteMap(state.epoch().site(), overrides());
@@ -84,12 +91,17 @@ public final class StateQueries {
     }
 
     public static StateQueries in(ClusterState state) {
-        return new StateQueries(state, null);
+        return new StateQueries(state, null, null);
     }
 
     /** Returns a view whose {@link #clients} lists only these, so that per-client computations cover no others. */
     public StateQueries only(List<UUID> clients) {
-        return new StateQueries(state, clients);
+        return new StateQueries(state, clients, assumed);
+    }
+
+    /** Returns a view in which the own agents of exactly these clients answer DR. */
+    public StateQueries assuming(Set<UUID> answering) {
+        return new StateQueries(state, only, answering);
     }
 
     /** Whether {@link #clients} lists some alone. */
@@ -306,12 +318,35 @@ public final class StateQueries {
 
     /** Where an identifier is dialled now: at the active site, but for storages that were lost. */
     AddressResolution resolve(Identifier logical) {
-        return AddressResolver.resolve(logical, placement, state.addresses());
+        return resolve(logical, placement);
     }
 
     /** Where an identifier would be dialled with everything at one site. */
     AddressResolution resolve(Identifier logical, Site site) {
-        return AddressResolver.resolve(logical, EndpointSiteMap.at(site), state.addresses());
+        return resolve(logical, EndpointSiteMap.at(site));
+    }
+
+    /** A survivor has not moved, and neither have the other systems that its identifiers name. */
+    private AddressResolution resolve(Identifier logical, EndpointSiteMap where) {
+        return isSurvivorAt(logical.endpoint(), where)
+                ? new AddressResolution.Resolved(logical, List.of())
+                : AddressResolver.resolve(logical, where, state.addresses());
+    }
+
+    private Optional<Endpoint> endpoint(Endpoint local, EndpointSiteMap where) {
+        return isSurvivorAt(local, where)
+                ? Optional.of(local)
+                : AddressResolver.endpoint(local, where, state.addresses());
+    }
+
+    private boolean isSurvivorAt(Endpoint address, EndpointSiteMap where) {
+        return where.active() == Site.DR
+                && state.addresses()
+                        .clientAt(address)
+                        .filter(found -> found.dr().isEmpty())
+                        .flatMap(found -> state.resource(Resource.Type.CLIENT, found.name()))
+                        .filter(client -> isSurvivor(read(client)))
+                        .isPresent();
     }
 
     /** The physical identifier. @throws ApiException REFUSED naming the address without a mapping */
@@ -355,12 +390,12 @@ public final class StateQueries {
 
     /** Where a local endpoint is served at a site; empty when nothing maps it. */
     public Optional<Endpoint> at(Endpoint local, Site site) {
-        return AddressResolver.endpoint(local, EndpointSiteMap.at(site), state.addresses());
+        return endpoint(local, EndpointSiteMap.at(site));
     }
 
     /** Where a local endpoint is served now; empty when nothing maps it. */
     public Optional<Endpoint> now(Endpoint local) {
-        return AddressResolver.endpoint(local, placement, state.addresses());
+        return endpoint(local, placement);
     }
 
     public IdentifierView view(String logical) {
@@ -393,27 +428,69 @@ public final class StateQueries {
         };
     }
 
+    /** The clients that DR would back up at their own address if they answered. */
+    public List<Client> possibleSurvivors() {
+        return clients().stream().filter(this::maySurvive).toList();
+    }
+
+    private boolean maySurvive(Client client) {
+        return lacksStandIn(client.view())
+                && !client.view().retired()
+                && !group(client).standInsOnly();
+    }
+
+    private static boolean lacksStandIn(ClientResource client) {
+        return client.drAddress().isEmpty() && !client.isAtNeitherSite();
+    }
+
+    /** Whether DR backs up and restores a client at its own address. */
+    public boolean isSurvivor(Client client) {
+        return (assumed == null ? state.isSurvivor(client.id()) : assumed.contains(client.id()))
+                && maySurvive(client);
+    }
+
     /** Why a client is not backed up while {@code site} is active; empty when it is. */
-    public static Optional<String> unbacked(ClientResource client, Site site) {
-        return client.retired()
+    public Optional<String> unbacked(Client client, Site site) {
+        return client.view().retired()
                 ? Optional.of(
                         "RETIRED: client "
-                                + client.name()
+                                + client.view().name()
                                 + " is no longer backed up; its backups can be restored until they expire")
                 : suspension(client, site);
     }
 
     /** Why a client cannot be reached while {@code site} is active; empty when it can. */
-    public static Optional<String> suspension(ClientResource client, Site site) {
-        return site == Site.DR && client.drAddress().isEmpty() && !client.isAtNeitherSite()
-                ? Optional.of(
-                        "SUSPENDED_IN_DR: client "
-                                + client.name()
-                                + " has no DR address, and "
-                                + client.address()
-                                + " is at the local site; restores of its data go to other"
-                                + " clients")
-                : Optional.empty();
+    public Optional<String> suspension(Client client, Site site) {
+        ClientResource view = client.view();
+        if (site != Site.DR || !lacksStandIn(view) || isSurvivor(client)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "SUSPENDED_IN_DR: client "
+                        + view.name()
+                        + " has no DR address, and "
+                        + (maySurvive(client)
+                                ? "waits until its own agent at " + view.address() + " answers DR"
+                                : view.retired()
+                                        ? "is retired"
+                                        : "its group " + view.group() + " allows stand-ins only")
+                        + "; its backups can be restored onto other clients");
+    }
+
+    /** The command that records who is suspended, and who is a survivor, while {@code site} is active. */
+    public StateCommand.SetSuspended suspensions(Site site) {
+        Map<UUID, String> reasons = new HashMap<>();
+        for (Client client : clients()) {
+            if (site == Site.DR && isSurvivor(client)) {
+                reasons.put(client.id(), StateCommand.SetSuspended.SURVIVOR);
+            } else {
+                // The keyword alone: the entry lists a whole fleet.
+                unbacked(client, site)
+                        .ifPresent(why ->
+                                reasons.put(client.id(), why.substring(0, why.indexOf(':'))));
+            }
+        }
+        return new StateCommand.SetSuspended(reasons);
     }
 
     public static Optional<UUID> uuid(String text) {

@@ -291,7 +291,7 @@ public final class ApiViewFactory {
     public static List<SuspendedView> suspended(StateQueries lookup, Site active) {
         List<SuspendedView> result = new ArrayList<>();
         for (StateQueries.Client client : lookup.clients()) {
-            StateQueries.unbacked(client.view(), active)
+            lookup.unbacked(client, active)
                     .ifPresent(why ->
                             result.add(new SuspendedView(client.id(), client.view().name(), why)));
         }
@@ -301,7 +301,7 @@ public final class ApiViewFactory {
     /** The clients whose backups go on while a site is active. */
     public static List<String> goOn(StateQueries lookup, Site active) {
         return lookup.clients().stream()
-                .filter(c -> StateQueries.unbacked(c.view(), active).isEmpty())
+                .filter(c -> lookup.unbacked(c, active).isEmpty())
                 .map(c -> c.view().name())
                 .toList();
     }

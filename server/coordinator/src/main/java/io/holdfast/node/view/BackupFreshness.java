@@ -61,7 +61,7 @@ public final class BackupFreshness {
                 continue;
             }
             Site active = state.epoch().site();
-            boolean suspended = StateQueries.suspension(client.view(), active).isPresent();
+            boolean suspended = lookup.suspension(client, active).isPresent();
             Optional<Instant> started =
                     turns.judged(client, HealthChecks.LATE)
                             .filter(due -> micros(due) >= addedMicros(client.id()));
@@ -250,7 +250,7 @@ public final class BackupFreshness {
     public static Set<String> names(StateQueries lookup) {
         return lookup.clients().stream()
                 .filter(c ->
-                        StateQueries.unbacked(c.view(), lookup.state().epoch().site()).isEmpty()
+                        lookup.unbacked(c, lookup.state().epoch().site()).isEmpty()
                                 && JobScheduler.schedule(lookup, c).isPresent())
                 .map(c -> c.view().name())
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -323,8 +323,7 @@ public final class BackupFreshness {
             Optional<RtoCompliance> time,
             boolean revoked,
             Instant now) {
-        Optional<String> unbacked =
-                StateQueries.unbacked(client.view(), lookup.state().epoch().site());
+        Optional<String> unbacked = lookup.unbacked(client, lookup.state().epoch().site());
         Optional<Moment> next =
                 nextStart
                         .filter(_ -> unbacked.isEmpty())

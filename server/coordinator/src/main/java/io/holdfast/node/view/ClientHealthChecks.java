@@ -95,7 +95,7 @@ final class ClientHealthChecks {
                 hasNone(f.client(), f.goodMicros())
                         + ", and gets none while site "
                         + f.active().word()
-                        + " is active: it has no address there. Give it one (--dr-address), or fail back",
+                        + " is active: it has no stand-in, and DR does not use its own agent. Start that, give it a stand-in (--dr-address), or fail back",
                 "holdfast switchover --to " + f.active().peer().word());
     }
 

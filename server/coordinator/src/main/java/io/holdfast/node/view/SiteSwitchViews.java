@@ -24,12 +24,10 @@ public final class SiteSwitchViews {
     private SiteSwitchViews() {}
 
     /** Of a move to a site. */
-    public static OutlookView of(ClusterState state, Site to) {
-        StateQueries lookup = StateQueries.in(state);
+    public static OutlookView of(StateQueries lookup, Site to) {
+        ClusterState state = lookup.state();
         List<StateQueries.Client> unbacked =
-                lookup.clients().stream()
-                        .filter(c -> StateQueries.unbacked(c.view(), to).isPresent())
-                        .toList();
+                lookup.clients().stream().filter(c -> lookup.unbacked(c, to).isPresent()).toList();
         List<ClientResource> waiting =
                 unbacked.stream().map(StateQueries.Client::view).filter(c -> !c.retired()).toList();
         List<String> critical =
@@ -45,8 +43,7 @@ public final class SiteSwitchViews {
                 waiting.size() - critical.size(),
                 // Nobody reads the other sources there. Where their backups lie is needed all the
                 // same.
-                ApiViewFactory.unmapped(
-                        lookup, to, c -> StateQueries.unbacked(c.view(), to).isEmpty()),
+                ApiViewFactory.unmapped(lookup, to, c -> lookup.unbacked(c, to).isEmpty()),
                 RehearsalReports.inShort(all(state, Resource.Type.REHEARSAL)),
                 all(state, Resource.Type.SCHEDULE)
                         .map(ScheduleResource::of)

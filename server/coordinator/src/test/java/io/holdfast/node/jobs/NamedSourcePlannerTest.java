@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -222,6 +223,30 @@ class NamedSourcePlannerTest {
         cluster = cluster.failover(new Epoch(3, Site.LOCAL));
         assertThat(isElsewhere(ofStandIn, "postgres://orders")).isTrue();
         assertThat(isElsewhere(local, "postgres://orders")).isFalse();
+    }
+
+    @Test
+    void aSurvivorIsTheSameMachineAtBothSites() {
+        cluster.set(TestCluster.CRIT, Map.of("drAddress", ""));
+        CatalogRecord before = piece("postgres://orders");
+        cluster = cluster.failover(new Epoch(2, Site.DR));
+        cluster.apply(cluster.lookup().assuming(Set.of(TestCluster.CRIT)).suspensions(Site.DR));
+        CatalogRecord atDr = piece("postgres://orders");
+        assertThat(isElsewhere(before, "postgres://orders")).isFalse();
+        assertThat(isElsewhere(atDr, "postgres://orders")).isFalse();
+        assertThat(order(backup("/etc", "postgres://a?IP:127.10.11.45")).getNamedList())
+                .as("its database server has not moved either")
+                .singleElement()
+                .asString()
+                .contains("127.10.11.45")
+                .doesNotContain("127.50.");
+
+        cluster.set(TestCluster.CRIT, Map.of("drAddress", "127.50.4.22:3456"));
+        assertThat(isElsewhere(atDr, "postgres://orders")).as("on a new stand-in").isTrue();
+        assertThat(order(backup("postgres://orders")).getBefore()).isEmpty();
+
+        cluster = cluster.failover(new Epoch(3, Site.LOCAL));
+        assertThat(isElsewhere(atDr, "postgres://orders")).isFalse();
     }
 
     @Test

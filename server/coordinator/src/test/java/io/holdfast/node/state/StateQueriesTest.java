@@ -164,16 +164,16 @@ class StateQueriesTest {
     @Test
     void onlyAClientWithoutDrAddressIsSuspendedAndOnlyAtDr() {
         StateQueries lookup = TestCluster.create().lookup();
-        ClientResource crit = lookup.client("crit").view();
-        ClientResource noncrit = lookup.client("noncrit").view();
-        assertThat(StateQueries.suspension(crit, Site.LOCAL)).isEmpty();
-        assertThat(StateQueries.suspension(crit, Site.DR)).isEmpty();
-        assertThat(StateQueries.suspension(noncrit, Site.LOCAL)).isEmpty();
-        assertThat(StateQueries.suspension(noncrit, Site.DR))
+        StateQueries.Client crit = lookup.client("crit");
+        StateQueries.Client noncrit = lookup.client("noncrit");
+        assertThat(lookup.suspension(crit, Site.LOCAL)).isEmpty();
+        assertThat(lookup.suspension(crit, Site.DR)).isEmpty();
+        assertThat(lookup.suspension(noncrit, Site.LOCAL)).isEmpty();
+        assertThat(lookup.suspension(noncrit, Site.DR))
                 .hasValueSatisfying(why ->
                         assertThat(why)
                                 .startsWith("SUSPENDED_IN_DR: ")
-                                .contains("noncrit", "127.10.11.23:3456", "restores"));
+                                .contains("noncrit", "127.10.11.23:3456", "restored"));
     }
 
     /** Only what the lost storage serves moves; clients and catalogs stay where they are. */

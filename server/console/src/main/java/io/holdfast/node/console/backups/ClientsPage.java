@@ -6,6 +6,7 @@ import io.holdfast.node.api.HistoryView.Client;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.node.console.ParsedClientCache;
 import io.holdfast.standard.ClientResource;
@@ -20,20 +21,28 @@ import java.util.stream.Collectors;
  * The model of the client list, worst status first.
  *
  * @param resources by name
+ * @param statesAtDr by name, while DR is active
  */
 public record ClientsPage(
         ListFilters query,
         HistoryView history,
         Map<String, ResourceView> resources,
         ParsedClientCache parsed,
-        boolean hasTwoSites) {
+        boolean hasTwoSites,
+        Map<String, String> statesAtDr) {
     static ClientsPage of(ConsoleRequest visit) {
         return new ClientsPage(
                 ListFilters.of(visit, "/clients", "q", "show", "skip"),
                 visit.kept("history", api -> api.history(HistoryApi.Period.MONTH)).value(),
                 resources(visit.api()),
                 visit.clients(),
-                !visit.status().replication().equals("NONE"));
+                !visit.status().replication().equals("NONE"),
+                visit.status().clients().stream()
+                        .filter(_ -> visit.status().mode().equals("DR"))
+                        .collect(
+                                Collectors.toMap(
+                                        StatusView.ClientState::name,
+                                        StatusView.ClientState::state)));
     }
 
     static Map<String, ResourceView> resources(NodeApi api) {
@@ -116,6 +125,15 @@ public record ClientsPage(
 
     /** What the loss of site local would mean for it. */
     public String afterLoss(Client client) {
+        switch (statesAtDr.getOrDefault(client.name(), "")) {
+            case "ACTIVE" -> {
+                return "backups continue";
+            }
+            case "SUSPENDED" -> {
+                return "no backups: suspended";
+            }
+            default -> {}
+        }
         if (!client.atBoth()
                 && client.points() >= 0
                 && client.pointsAtOneSite() >= client.points()) {

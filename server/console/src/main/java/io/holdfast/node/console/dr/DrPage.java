@@ -13,6 +13,7 @@ import io.holdfast.web.model.SiteStatusSummary;
 import io.holdfast.web.model.SiteStatusSummary.Phase;
 import io.holdfast.web.page.PageFormat;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -246,5 +247,14 @@ public record DrPage(
             case "UNSEEN" -> new ChecklistItem("warn", "being replicated", "", "");
             default -> new ChecklistItem("warn", "only at the lost site", "", "");
         };
+    }
+
+    /** The first suspended clients, critical ones first. */
+    public static List<StatusView.ClientState> suspended(StatusView status) {
+        return status.clients().stream()
+                .filter(client -> client.state().equals("SUSPENDED"))
+                .sorted(Comparator.comparing(client -> !client.category().equals("critical")))
+                .limit(20)
+                .toList();
     }
 }

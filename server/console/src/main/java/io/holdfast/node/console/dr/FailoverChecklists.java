@@ -84,7 +84,7 @@ public final class FailoverChecklists {
             checks.add(
                     new ChecklistItem(
                             "wait",
-                            "Not backed up until the local site is back",
+                            "No stand-in: suspended unless DR reaches them",
                             PageFormat.count(outlook.othersWaiting(), "client"),
                             "",
                             "/clients"));

@@ -105,7 +105,7 @@ public record OverviewPage(
             return (answers("local") ? "Local answers. " : "")
                     + "Backed up here: "
                     + PageFormat.count(inState("ACTIVE"), "client")
-                    + ". Waiting for the local site: "
+                    + ". Suspended: "
                     + PageFormat.count(inState("SUSPENDED"))
                     + ".";
         }

@@ -3,6 +3,7 @@ package io.holdfast.node.console.restore;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Permission;
@@ -12,13 +13,17 @@ import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * The clients that a person may restore.
  *
  * @param atDr whether DR is the active site
+ * @param active the clients that are backed up now
  */
-public record RestorableClients(List<ResourceView> all, boolean atDr) {
+public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> active) {
     /** Others can be typed. */
     private static final int MOST_OFFERED = 200;
 
@@ -43,7 +48,14 @@ public record RestorableClients(List<ResourceView> all, boolean atDr) {
                                                 .sorted(Comparator.comparing(ResourceView::name))
                                                 .toList())
                         .value();
-        return new RestorableClients(all, visit.status().activeSite().equals(Site.DR.word()));
+        StatusView status = visit.status();
+        return new RestorableClients(
+                all,
+                status.activeSite().equals(Site.DR.word()),
+                status.clients().stream()
+                        .filter(client -> client.state().equals("ACTIVE"))
+                        .map(StatusView.ClientState::id)
+                        .collect(Collectors.toSet()));
     }
 
     /** The names of the first so many. */
@@ -73,6 +85,7 @@ public record RestorableClients(List<ResourceView> all, boolean atDr) {
 
     private boolean hasAgent(ResourceView client) {
         return !atDr
+                || active.contains(client.id())
                 || client.info().containsKey("drAddress")
                 || ClientResource.of(client.toResource()).isAtNeitherSite();
     }

@@ -22,11 +22,12 @@ import io.holdfast.web.model.RestoreSelection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class RestoreStepsTest {
     private static final PieceView HOME = FakeNodeApi.pieceWith(FakeNodeApi.PIECE, Map.of());
-    private static final RestorableClients NONE = new RestorableClients(List.of(), false);
+    private static final RestorableClients NONE = new RestorableClients(List.of(), false, Set.of());
 
     private static RestorePlan plan(String place, String folder, String... names) {
         return new RestoreDestinationPage(
