@@ -40,7 +40,7 @@ enum Suite {
                                     ? run(
                                             layout,
                                             backend,
-                                            "kill,pause,partition,one-way,delay,loss,full-disk,power-loss,bit-rot,wipe,site-loss,forced-failover:partitioned,switchover",
+                                            "kill,pause,partition,one-way,delay,loss,full-disk,power-loss,bit-rot,wipe,site-loss,server-loss,forced-failover:partitioned,switchover",
                                             seed,
                                             5)
                                     : run(

@@ -42,6 +42,10 @@ public final class BackupClient {
     private final NodeMonitor monitor;
     private final Path files;
     private final Set<String> live = ConcurrentHashMap.newKeySet();
+
+    /** By piece, the backed-up client. */
+    private final Map<String, String> machines = new ConcurrentHashMap<>();
+
     private final Set<String> shownProtected = ConcurrentHashMap.newKeySet();
 
     BackupClient(ClusterUnderTest cluster, History history, NodeMonitor monitor, Path files) {
@@ -58,6 +62,11 @@ public final class BackupClient {
 
     /** Backs up a folder without subfolders. After an unknown outcome, a job may still read it. */
     public Operation backUp(String client, Path source)
+            throws OperationFailed, IOException, InterruptedException {
+        return backUp(client, ClusterUnderTest.CLIENT, source);
+    }
+
+    private Operation backUp(String client, String machine, Path source)
             throws OperationFailed, IOException, InterruptedException {
         String node = monitor.activeNode();
         long bytes = 0;
@@ -78,7 +87,7 @@ public final class BackupClient {
                                                     cluster.api(node)
                                                             .startBackup(
                                                                     new Requests.Backup(
-                                                                            ClusterUnderTest.CLIENT,
+                                                                            machine,
                                                                             source.toString(),
                                                                             "incremental",
                                                                             null)));
@@ -95,6 +104,7 @@ public final class BackupClient {
                                             job.epoch());
                                 });
         if (op.isOk()) {
+            machines.put(op.text("piece"), machine);
             live.add(op.text("piece"));
         }
         return op;
@@ -105,16 +115,32 @@ public final class BackupClient {
             throws OperationFailed, IOException, InterruptedException {
         Path source = newFolder();
         TreeMutator.writeRandom(source.resolve("file"), bytes, seed);
-        String piece =
-                Await.result(
-                        SiteOperator.PATIENCE,
-                        () -> {
-                            Operation backup = backUp(client, source);
-                            Await.require(backup.isOk(), backup.text("error"));
-                            return backup.text("piece");
-                        });
+        String piece = requireBackup(client, ClusterUnderTest.CLIENT, source);
         awaitProtected(client, Set.of(piece));
         return piece;
+    }
+
+    /** Backs up and restores the client without a stand-in. Its backup is then expired, since a later site loss suspends that client. */
+    public void requireSurvivorServed(String client)
+            throws OperationFailed, IOException, InterruptedException {
+        Path source = newFolder();
+        TreeMutator.writeRandom(source.resolve("file"), 100_000, live.size());
+        String piece = requireBackup(client, ClusterUnderTest.SURVIVOR, source);
+        Await.require(
+                requireRestores(client, List.of(piece)), "the surviving client was not restored");
+        Await.require(
+                expire(client, piece).outcome() != Outcome.FAILED, "its backup was not expired");
+    }
+
+    private String requireBackup(String client, String machine, Path source)
+            throws OperationFailed, IOException, InterruptedException {
+        return Await.result(
+                SiteOperator.PATIENCE,
+                () -> {
+                    Operation backup = backUp(client, machine, source);
+                    Await.require(backup.isOk(), backup.text("error"));
+                    return backup.text("piece");
+                });
     }
 
     /** Records the backups that are newly shown as DR_PROTECTED. */
@@ -220,7 +246,7 @@ public final class BackupClient {
                                 .startRestore(
                                         new Requests.Restore(
                                                 UUID.fromString(piece),
-                                                ClusterUnderTest.CLIENT,
+                                                Objects.requireNonNull(machines.get(piece)),
                                                 target.toString(),
                                                 null,
                                                 List.of(),

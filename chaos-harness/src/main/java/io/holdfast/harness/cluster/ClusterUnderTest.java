@@ -25,8 +25,11 @@ import java.util.stream.Stream;
 
 /** A running cluster, set up by the commands that an operator would type, and that operator's access to it. */
 public final class ClusterUnderTest implements AutoCloseable {
-    /** The cluster's one client. */
+    /** The client of all workloads. It has a stand-in. */
     public static final String CLIENT = "crit";
+
+    /** A client at the local site without a stand-in. */
+    static final String SURVIVOR = "survivor";
 
     private static final int REST_PORT = 8443;
     private static final Duration START = Duration.ofMinutes(4);
@@ -108,6 +111,8 @@ public final class ClusterUnderTest implements AutoCloseable {
                 "--critical");
         machines.addAgent(CLIENT + "-local", Site.LOCAL, "10.10.11.22");
         machines.addAgent(CLIENT + "-dr", Site.DR, "10.50.4.22");
+        cli.addClient(SURVIVOR, source, "--address", "10.10.11.23:3456");
+        machines.addAgent(SURVIVOR + "-local", Site.LOCAL, "10.10.11.23");
     }
 
     private void addPool(Path passphrase)

@@ -36,6 +36,10 @@ public enum Fault {
             Scope.ALONE,
             "active-site",
             "the site is killed, the other takes over, the first returns"),
+    SERVER_LOSS(
+            Scope.ALONE,
+            "active-site",
+            "the site's servers are killed, and DR serves the clients that are still alive"),
     FORCED_FAILOVER(Scope.ALONE, "partitioned connected", "a failover while the active site runs"),
     SWITCHOVER(Scope.ALONE, "loop", "planned switchovers, there and back"),
     REHEARSAL(Scope.ALONE, "passive-site", "a DR rehearsal beside the workloads");

@@ -74,7 +74,7 @@ final class FaultSchedule {
                     case LONG_PAUSE -> Duration.ofSeconds(70);
                     case BIT_ROT, WIPE -> Duration.ofSeconds(1);
                     // The operator acts at once.
-                    case SITE_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
+                    case SITE_LOSS, SERVER_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
                     default -> Duration.ofMillis(random.nextInt(3000, longestHoldSeconds * 1000));
                 };
         return new PlannedFault(choice.fault(), target, hold, random.nextLong());

@@ -128,6 +128,7 @@ public final class Nemesis {
             case BIT_ROT -> disk.bitRot(target);
             case WIPE -> disk.wipe(target);
             case SITE_LOSS -> site.siteLoss();
+            case SERVER_LOSS -> site.serverLoss();
             case FORCED_FAILOVER -> site.forcedFailover(target);
             case SWITCHOVER -> site.switchover();
             case REHEARSAL -> site.rehearsal();

@@ -42,6 +42,24 @@ record SiteFaults(RunContext run, Targets targets) {
                 });
     }
 
+    /** The client without a stand-in must be backed up and restored by whichever site takes over, and then by the other. */
+    Injection serverLoss() throws IOException, InterruptedException {
+        List<String> lost = run.machines().servers(targets.active());
+        backend().kill(lost);
+        return new Injection(
+                lost,
+                () -> {
+                    Operation failover = run.operator().failover(targets.status(), false);
+                    run.backups().requireSurvivorServed("nemesis");
+                    backend().start(lost);
+                    run.operator().reconcile(failover);
+                    run.operator().awaitRecovery(true);
+                    run.operator().switchover(targets.active());
+                    run.backups().requireSurvivorServed("nemesis");
+                    return change(failover) + ", and both sites served the surviving client";
+                });
+    }
+
     Injection forcedFailover(String target) throws IOException {
         List<String> old = run.machines().all(targets.active());
         boolean partitioned = target.equals("partitioned");

@@ -28,7 +28,7 @@ record DrillTopology(
     /** The client that goes on at DR. */
     static final String CRITICAL = "crit";
 
-    /** The client that is suspended there. */
+    /** The client without a stand-in. */
     static final String OTHER = "noncrit";
 
     /** Where their agents listen: the addresses of the worked example. */

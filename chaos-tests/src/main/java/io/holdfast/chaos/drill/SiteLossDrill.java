@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * 4 lose        DR stands still; one more backup, UNPROTECTED; another one under way; SIGKILL
  * 5 fail over   RTO, loss ledger; with a witness nobody gives a command
  * 6 restore     onto the critical client's DR system; compare
- * 7 go on       change, back up at DR; the non-critical client is suspended
+ * 7 go on       change, back up at DR; the non-critical client is suspended until it answers
  * 8 come home   fenced, merged, caught up, switched over; restore at local; compare
  * 9 result
  * </pre>
@@ -443,7 +443,6 @@ final class SiteLossDrill {
                 Objects.requireNonNull(newestProtectedDigest),
                 critical())) {
             workspace.discard(workspace.hidden("local-" + DrillTopology.CRITICAL));
-            workspace.discard(workspace.hidden("local-" + DrillTopology.OTHER));
         }
         Path older = system(DrillTopology.CRITICAL).resolve("as-of-first-full");
         jobs.restore(
@@ -476,29 +475,12 @@ final class SiteLossDrill {
             showRewritten(pair.output());
         }
         report.event(Poller.sinceNanos(killedNanos), "the DR system's new files backed up at DR");
-        screen.phase("the client without a DR address");
-        StatusView status = holdfast.status();
-        StatusView.ClientState other =
-                status.clients().stream()
-                        .filter(c -> c.name().equals(DrillTopology.OTHER))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                new DrillFailed(DrillTopology.OTHER + " is not in the status"));
-        if (!other.state().equals("SUSPENDED") || other.reason() == null) {
-            throw new DrillFailed(
-                    DrillTopology.OTHER + " is " + other.state() + " in DR mode, not SUSPENDED");
-        }
-        screen.fact(other.name() + " is " + other.state() + ": " + other.reason());
-        try {
-            holdfast.startBackup(DrillTopology.OTHER);
-            throw new DrillFailed(
-                    "a backup of " + DrillTopology.OTHER + " was not refused in DR mode");
-        } catch (CommandFailed refused) {
-            if (refused.exit() != 3) {
-                throw refused;
-            }
-            screen.fact("refused, exit code 3");
-        }
+        DrillSurvivorScenario survivor =
+                new DrillSurvivorScenario(workspace, launch, holdfast, waits, jobs, screen);
+        survivor.requireSuspended();
+        survivor.restart(other(), Objects.requireNonNull(otherDigest));
+        report.event(
+                Poller.sinceNanos(killedNanos), "a surviving client backed up and restored at DR");
         screen.end();
     }
 
@@ -525,9 +507,7 @@ final class SiteLossDrill {
         for (String node : pool.and(topology.local())) {
             screen.command(launch.server(node));
         }
-        for (String agent : List.of(DrillTopology.CRITICAL_AGENT, DrillTopology.OTHER_AGENT)) {
-            screen.command(launch.agent(agent));
-        }
+        screen.command(launch.agent(DrillTopology.CRITICAL_AGENT));
         double returned = Poller.sinceNanos(killedNanos);
         report.event(returned, "local site started again");
         Set<String> roles = new LinkedHashSet<>();
