@@ -16,6 +16,7 @@
   <div class="cols edit">
     <form class="stack" id="draft" method="post" action="${address}#edit">@template.kit.csrf(visit)
       @for(var key : PolicyDraft.KEYS)<input type="hidden" name="was.${key}" value="${draft.was().get(key)}">@endfor
+      @template.setup.keep(keep, draft.wrong())
       <div class="field"><label for="rpo">Maximum data loss (RPO)</label><select id="rpo" name="rpo"><option value="">No target: the schedule alone</option>
         @for(var rpo : draft.rpos())<option value="${rpo}" selected="${rpo.equals(draft.value("rpo"))}">${PolicySummaries.span(TimeSpan.parse(rpo))}</option>@endfor</select></div>
       <fieldset class="stack tight"><legend>A backup is good when it is</legend>
@@ -23,7 +24,6 @@
           <label class="choice"><input type="radio" name="green-at" value="${level.word()}" checked="${level.word().equals(draft.value("green-at"))}"><span>${PolicySummaries.goodAt(level)}</span>
             <small>${level == GreenAt.LOCAL ? "fastest; lost if that site is lost" : level == GreenAt.DR_LOG ? "its data may still be replicating" : "it can be restored at either"}</small></label>
         @endfor</fieldset>
-      @template.setup.keep(keep, draft.wrong())
       <div class="row">@if(CommandRunner.may(visit, "policy set"))<button id="save" class="btn primary ${draft.expiring() > 0 ? "danger" : ""}">${draft.button()}</button>@endif<noscript><button class="btn" name="try" value="1">Try it</button></noscript></div>
       <div id="save-line">@template.kit.cli(draft.command().line())</div>
     </form>
