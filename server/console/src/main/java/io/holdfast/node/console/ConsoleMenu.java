@@ -24,6 +24,7 @@ public final class ConsoleMenu {
                     new Item("", "/", "overview", "Overview"),
                     new Item("", "/jobs", "jobs", "Jobs"),
                     new Item("", "/clients", "client", "Clients"),
+                    new Item("", "/report", "file", "Report"),
                     new Item("Recover", "/restore", "restore", "Restore"),
                     new Item("", "/dr", "dr", "Disaster recovery"),
                     new Item("Set up", "/start", "plus", "First steps"),

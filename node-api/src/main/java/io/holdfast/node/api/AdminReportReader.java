@@ -1,0 +1,220 @@
+package io.holdfast.node.api;
+
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.TimeSpan;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Makes an {@link AdminReport} from a node's answers, so that it has only what the caller may see. */
+public final class AdminReportReader {
+    private static final String CLIENT = "client ";
+    private static final Map<String, BackupMark> MARKS =
+            Map.of("suspect-backup", BackupMark.SUSPECT, "bad-backup", BackupMark.BAD);
+
+    private static final Comparator<AdminReport.Client> WORST_FIRST =
+            Comparator.<AdminReport.Client, Boolean>comparing(c -> c.mark() == null)
+                    .thenComparing(c -> AdminReportText.findings(c).isEmpty())
+                    .thenComparingDouble(c -> c.outcomes().rate().orElse(0))
+                    .thenComparing(AdminReport.Client::name);
+
+    /**
+     * What a report is about.
+     *
+     * @param days of UTC, today among them; but 1 stands for the last 24 hours
+     * @param group absent for all
+     * @param owner absent for all
+     */
+    public record Scope(int days, @Nullable String group, @Nullable String owner) {
+        private boolean hasAllClients() {
+            return group == null && owner == null;
+        }
+
+        private boolean has(String itsGroup, String itsOwner) {
+            return (group == null || group.equals(itsGroup))
+                    && (owner == null || owner.equals(itsOwner));
+        }
+    }
+
+    private record Rpo(String target, boolean met) {}
+
+    private AdminReportReader() {}
+
+    /**
+     * Asks the node.
+     *
+     * @throws ApiException UNAVAILABLE when no catalog answers: zeros would read as a period without failures
+     */
+    public static AdminReport read(NodeApi api, Scope scope, Instant now) {
+        HistoryView history = api.history(new HistoryApi.Period(null, scope.days()));
+        if (history.unknown() != null) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "The report cannot be made. " + history.unknown() + ".",
+                    "See: holdfast status");
+        }
+        StatusView status = api.status();
+        List<AdminReport.Client> clients = clients(api, scope, history, status.needs(), now);
+        Set<String> subjects =
+                clients.stream().map(c -> CLIENT + c.name()).collect(Collectors.toSet());
+        boolean rolling = scope.days() == 1;
+        return new AdminReport(
+                moment(
+                        rolling
+                                ? now.minus(Duration.ofDays(1))
+                                : now.truncatedTo(ChronoUnit.DAYS)
+                                        .minus(Duration.ofDays(scope.days() - 1L))),
+                moment(now),
+                clients.stream()
+                        .map(AdminReport.Client::outcomes)
+                        .reduce(Outcomes.NONE, Outcomes::plus),
+                clients,
+                scope.hasAllClients() && !rolling ? history.days() : List.of(),
+                status.needs().stream()
+                        .filter(need -> scope.hasAllClients() || subjects.contains(need.subject()))
+                        .toList(),
+                scope.hasAllClients() ? cluster(api, history, status.activeSite()) : null);
+    }
+
+    private static List<AdminReport.Client> clients(
+            NodeApi api,
+            Scope scope,
+            HistoryView history,
+            List<StatusView.Need> needs,
+            Instant now) {
+        Map<UUID, Rpo> targets = targets(api, history, now);
+        Map<UUID, OwnerApi.Owned> systems =
+                api.systems().stream().collect(Collectors.toMap(OwnerApi.Owned::id, s -> s));
+        Map<String, BackupMark> marks = new HashMap<>();
+        needs.stream()
+                .filter(need -> MARKS.containsKey(need.kind()))
+                .forEach(need -> marks.put(need.subject(), MARKS.get(need.kind())));
+        return history.clients().stream()
+                .filter(c -> systems.containsKey(c.id())) // else removed between the calls
+                .filter(c -> !c.retired() || outcomes(c, scope).due() > 0)
+                .map(c ->
+                        client(
+                                c,
+                                outcomes(c, scope),
+                                Objects.requireNonNull(systems.get(c.id())),
+                                targets.get(c.id()),
+                                marks.get(CLIENT + c.name())))
+                .filter(c -> scope.has(c.group(), c.owner()))
+                .sorted(WORST_FIRST)
+                .toList();
+    }
+
+    /** A node tracks no RPO for a suspended client, and gives a new one time. Both count here, by their newest backup. */
+    private static Map<UUID, Rpo> targets(NodeApi api, HistoryView history, Instant now) {
+        Map<String, Duration> policies = new HashMap<>();
+        for (ResourceView view : api.resources(Resource.Type.POLICY.word())) {
+            PolicyResource.of(view.toResource())
+                    .rpo()
+                    .ifPresent(rpo -> policies.put(view.name(), rpo));
+        }
+        Map<UUID, ClientView.Rpo> tracked = new HashMap<>();
+        api.clients().stream()
+                .filter(client -> client.rpo() != null)
+                .forEach(client -> tracked.put(client.id(), client.rpo()));
+        Map<UUID, Rpo> targets = new HashMap<>();
+        for (HistoryView.Client client : history.clients()) {
+            ClientView.Rpo rpo = tracked.get(client.id());
+            Duration target = policies.get(client.policy());
+            Moment newest = client.newest();
+            if (rpo != null) {
+                targets.put(client.id(), new Rpo(rpo.target(), newest != null && rpo.held()));
+            } else if (target != null && !client.retired()) {
+                boolean met =
+                        newest != null && newest.micros() >= moment(now.minus(target)).micros();
+                targets.put(client.id(), new Rpo(TimeSpan.of(target), met));
+            }
+        }
+        return targets;
+    }
+
+    private static Outcomes outcomes(HistoryView.Client client, Scope scope) {
+        return scope.days() == 1 ? client.last24h() : client.total();
+    }
+
+    private static AdminReport.Client client(
+            HistoryView.Client client,
+            Outcomes outcomes,
+            OwnerApi.Owned system,
+            @Nullable Rpo rpo,
+            @Nullable BackupMark mark) {
+        return new AdminReport.Client(
+                client.name(),
+                client.group(),
+                system.owner(),
+                outcomes,
+                client.newest(),
+                mark,
+                rpo == null ? null : rpo.target(),
+                rpo == null ? null : rpo.met(),
+                system.certification(),
+                Optional.ofNullable(system.verdict())
+                        .filter(verdict -> verdict.flaw() == null)
+                        .map(verdict -> verdict.judgement().test().began())
+                        .orElse(null),
+                client.sizeBytes() < 0 ? null : client.sizeBytes(),
+                client.backupBytes());
+    }
+
+    private static AdminReport.@Nullable Cluster cluster(
+            NodeApi api, HistoryView history, String site) {
+        List<StoreForecast> stores;
+        try {
+            stores = api.storeForecasts().stream().distinct().toList();
+        } catch (ApiException e) {
+            if (e.isForbidden()) {
+                return null; // the caller sees some clients only
+            }
+            throw e;
+        }
+        List<Long> used =
+                stores.stream()
+                        .filter(store -> store.site().equals(site))
+                        .collect(
+                                Collectors.toMap(
+                                        StoreForecast::endpoint,
+                                        StoreForecast::usedBytes,
+                                        Math::min))
+                        .values()
+                        .stream()
+                        .toList();
+        Long disk =
+                used.isEmpty() || used.stream().anyMatch(bytes -> bytes < 0)
+                        ? null
+                        : used.stream().mapToLong(Long::longValue).sum();
+        Long backups =
+                history.clients().stream().anyMatch(c -> c.backupBytes() == null)
+                        ? null
+                        : history.clients().stream()
+                                .mapToLong(c -> Objects.requireNonNull(c.backupBytes()))
+                                .sum();
+        return new AdminReport.Cluster(
+                site,
+                backups,
+                disk,
+                backups == null || disk == null || backups == 0 || disk == 0
+                        ? null
+                        : (double) backups / disk,
+                stores,
+                api.outlook().rehearsals());
+    }
+
+    private static Moment moment(Instant at) {
+        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, at));
+    }
+}

@@ -1,0 +1,242 @@
+package io.holdfast.node.api;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** An {@link AdminReport} in words, for the command, the page and the mail. It quotes nothing that a client has said. Pure. */
+public final class AdminReportText {
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("d MMM uuuu, HH:mm", Locale.ENGLISH)
+                    .withZone(ZoneOffset.UTC);
+
+    private AdminReportText() {}
+
+    /** The result in a sentence, without its full stop. */
+    public static String headline(AdminReport report) {
+        Outcomes total = report.total();
+        long marked = report.count(c -> c.mark() != null);
+        String backups =
+                total.due() == 0
+                        ? "No backup was due"
+                        : total.percent()
+                                + " of "
+                                + Counts.of(total.due(), "backup")
+                                + " succeeded";
+        return marked == 0
+                ? backups
+                : backups
+                        + ", but "
+                        + Counts.of(marked, "client")
+                        + (marked == 1 ? " has" : " have")
+                        + " a suspect or bad backup";
+    }
+
+    /** Its period. */
+    public static String period(AdminReport report) {
+        return time(report.from()) + " to " + time(report.until()) + " UTC";
+    }
+
+    private static String time(Moment at) {
+        return TIME.format(Instant.ofEpochMilli(at.micros() / 1000));
+    }
+
+    /** What is wrong with a client; empty when nothing is. */
+    public static List<String> findings(AdminReport.Client client) {
+        List<String> found = new ArrayList<>();
+        if (client.mark() != null) {
+            found.add(
+                    client.mark() == BackupMark.SUSPECT
+                            ? "suspect backup, may be ransomware"
+                            : "backup marked bad");
+        }
+        Outcomes outcomes = client.outcomes();
+        if (outcomes.good() < outcomes.due()) {
+            found.add(losses(outcomes) + " of " + Counts.of(outcomes.due(), "backup"));
+        }
+        if (client.newest() == null) {
+            found.add("no good backup");
+        }
+        if (client.missesRpo()) {
+            found.add("RPO of " + client.rpo() + " not met");
+        }
+        if (client.certification() == OwnerApi.Certification.NOT_CERTIFIED) {
+            found.add("its owner rejected a restore test");
+        }
+        return found;
+    }
+
+    /** The backups that were not good: {@code 2 failed, 1 missed}. */
+    public static String losses(Outcomes outcomes) {
+        List<String> parts = new ArrayList<>();
+        if (outcomes.failed() > 0) {
+            parts.add(number(outcomes.failed()) + " failed");
+        }
+        if (outcomes.missed() > 0) {
+            parts.add(number(outcomes.missed()) + " missed");
+        }
+        if (outcomes.cancelled() > 0) {
+            parts.add(number(outcomes.cancelled()) + " cancelled");
+        }
+        return parts.isEmpty() ? "none failed or missed" : String.join(", ", parts);
+    }
+
+    private static String number(long count) {
+        return String.format(Locale.ROOT, "%,d", count);
+    }
+
+    /** What the owners' restore tests say. */
+    public static String ownersTests(AdminReport report) {
+        long tested =
+                report.count(
+                        c -> c.tested() != null && c.tested().micros() >= report.from().micros());
+        return "%s of %s certified by a restore test, %s rejected; %s tested in this period"
+                .formatted(
+                        number(certified(report, OwnerApi.Certification.CERTIFIED)),
+                        Counts.of(report.clients().size(), "client"),
+                        number(certified(report, OwnerApi.Certification.NOT_CERTIFIED)),
+                        number(tested));
+    }
+
+    private static long certified(AdminReport report, OwnerApi.Certification as) {
+        return report.count(c -> c.certification() == as);
+    }
+
+    /** A rehearsal's result, without its findings. */
+    public static String rehearsal(OutlookView.Rehearsal rehearsal) {
+        Moment started = rehearsal.started();
+        RehearsalCoverage coverage = rehearsal.coverage();
+        if (started == null || coverage == null) {
+            return "its report cannot be read";
+        }
+        String verdict =
+                switch (rehearsal.verdict()) {
+                    case PASSED -> "passed";
+                    case GAPS -> "passed with gaps";
+                    case FAILED -> "failed";
+                };
+        return time(started) + " UTC, " + verdict + " at DR: " + coverage.text();
+    }
+
+    /** {@code 12.5 to 1}; a dash when it is unknown. */
+    public static String ratio(AdminReport.Cluster cluster) {
+        return cluster.dedupRatio() == null
+                ? "-"
+                : String.format(Locale.ROOT, "%.1f to 1", cluster.dedupRatio());
+    }
+
+    /** What the ratio is made of. */
+    public static String savings(AdminReport.Cluster cluster) {
+        Long backups = cluster.backupBytes();
+        Long disk = cluster.diskBytes();
+        return backups == null || disk == null
+                ? "unknown, since a catalog or store does not answer"
+                : "backups of %s take %s at %s"
+                        .formatted(Sizes.of(backups), Sizes.of(disk), cluster.site());
+    }
+
+    /** The whole report, naming at most so many of the clients that have findings. */
+    public static List<String> lines(AdminReport report, int mostClients) {
+        Outcomes total = report.total();
+        List<String> lines = new ArrayList<>();
+        lines.add(headline(report) + ".");
+        lines.add(
+                "Period: "
+                        + period(report)
+                        + ", "
+                        + Counts.of(report.clients().size(), "client")
+                        + ".");
+        lines.add(
+                "Backups: %s good (%s at both sites, %s with warnings); %s."
+                        .formatted(
+                                number(total.good()),
+                                number(total.atBoth()),
+                                number(total.warned()),
+                                losses(total)));
+        long targets = report.count(c -> c.rpo() != null);
+        lines.add(
+                targets == 0
+                        ? "RPO: no client has a target."
+                        : "RPO: met now by %s of %s with a target."
+                                .formatted(
+                                        number(
+                                                targets
+                                                        - report.count(
+                                                                AdminReport.Client::missesRpo)),
+                                        Counts.of(targets, "client")));
+        lines.add("Restore tests: " + ownersTests(report) + ".");
+        AdminReport.Cluster cluster = report.cluster();
+        if (cluster != null) {
+            lines.add(
+                    "Last rehearsal: "
+                            + report.lastRehearsal().map(AdminReportText::rehearsal).orElse("never")
+                            + ".");
+        }
+        lines.add("Growth: " + Sizes.of(total.storedBytes()) + " newly stored.");
+        if (cluster != null) {
+            cluster.stores().forEach(store -> lines.add(store(store)));
+            lines.add(
+                    "Dedup ratio: "
+                            + (cluster.dedupRatio() == null
+                                    ? ""
+                                    : ratio(cluster) + " with compression; ")
+                            + savings(cluster)
+                            + ".");
+        }
+        lines.add(problems(report));
+        lines.addAll(troubled(report, mostClients));
+        return lines;
+    }
+
+    private static String store(StoreForecast store) {
+        return "Store %s at %s: %s%s."
+                .formatted(
+                        store.endpoint(),
+                        store.site(),
+                        store.usedBytes() < 0 ? "" : Sizes.of(store.usedBytes()) + " used. ",
+                        store.sentence());
+    }
+
+    private static String problems(AdminReport report) {
+        Map<String, Long> kinds =
+                report.problems().stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        StatusView.Need::kind,
+                                        TreeMap::new,
+                                        Collectors.counting()));
+        return kinds.isEmpty()
+                ? "Open problems: none."
+                : kinds.entrySet().stream()
+                        .map(kind -> number(kind.getValue()) + " " + kind.getKey())
+                        .collect(
+                                Collectors.joining(
+                                        ", ", "Open problems: ", ". See: holdfast status"));
+    }
+
+    private static List<String> troubled(AdminReport report, int most) {
+        List<AdminReport.Client> troubled =
+                report.clients().stream().filter(c -> !findings(c).isEmpty()).toList();
+        List<String> lines = new ArrayList<>();
+        troubled.stream()
+                .limit(most)
+                .forEach(c ->
+                        lines.add(
+                                "Client "
+                                        + c.name()
+                                        + ": "
+                                        + String.join("; ", findings(c))
+                                        + "."));
+        if (troubled.size() > most) {
+            lines.add(
+                    "And " + number(troubled.size() - (long) most) + " more. See: holdfast report");
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,66 @@
+package io.holdfast.node.console.admin;
+
+import io.holdfast.node.api.AdminReport;
+import io.holdfast.node.api.AdminReportReader;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Outcomes;
+import io.holdfast.web.page.PageLinks;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The model of the Report page. Pure.
+ *
+ * @param groups to choose from
+ * @param report absent when it could not be made
+ * @param error why not
+ */
+public record ReportPage(
+        AdminReportReader.Scope scope,
+        List<String> groups,
+        @Nullable AdminReport report,
+        @Nullable ApiException error) {
+    private static final int MOST_DAYS_LISTED = 31;
+
+    /** The periods to choose from, in days. */
+    public List<Integer> periods() {
+        return Stream.of(1, 7, 30, 90, 365, scope.days()).distinct().sorted().toList();
+    }
+
+    /** An address with the same period and group. */
+    public String address(String path) {
+        return PageLinks.to(path, "days", scope.days(), "group", scope.group());
+    }
+
+    /** The command that prints the same. */
+    public String command() {
+        String days = Integer.toString(scope.days());
+        String group = scope.group();
+        return group == null
+                ? PageLinks.command("report", "--days", days)
+                : PageLinks.command("report", "--days", days, "--group", group);
+    }
+
+    /** Whether {@link #parts} are months, and not days. */
+    public boolean isLong() {
+        return scope.days() > MOST_DAYS_LISTED;
+    }
+
+    /** The outcomes of each day or month from the first with a backup due, oldest first. */
+    public Map<String, Outcomes> parts() {
+        List<HistoryView.Day> days = report == null ? List.of() : report.days();
+        return days.stream()
+                .dropWhile(day -> day.outcomes().due() == 0)
+                .collect(
+                        Collectors.toMap(
+                                day -> isLong() ? day.date().substring(0, 7) : day.date(),
+                                HistoryView.Day::outcomes,
+                                Outcomes::plus,
+                                TreeMap::new));
+    }
+}

@@ -1,0 +1,62 @@
+package io.holdfast.node.console.admin;
+
+import io.holdfast.node.api.AdminReport;
+import io.holdfast.node.api.AdminReportCsv;
+import io.holdfast.node.api.AdminReportReader;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.console.actions.CommandForm;
+import io.holdfast.web.page.PageController;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.annotation.Get;
+import java.nio.charset.StandardCharsets;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+
+/** Serves the administrator's report, as a page and as CSV. */
+@PageController
+class ReportPageController {
+    private static final int WEEK = 7;
+
+    /** Without it, Excel does not read the file as UTF-8. */
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
+
+    @Get("/report")
+    HttpResponse<?> page(ConsoleRequest visit) {
+        AdminReportReader.Scope scope = scope(visit);
+        List<String> groups =
+                CommandForm.resources(visit, "group").stream().map(ResourceView::name).toList();
+        try {
+            return visit.page("admin/report", new ReportPage(scope, groups, read(visit), null));
+        } catch (ApiException e) {
+            if (e.isForbidden()) {
+                throw e;
+            }
+            return visit.page("admin/report", new ReportPage(scope, groups, null, e));
+        }
+    }
+
+    @Get("/report.csv")
+    HttpResponse<?> csv(ConsoleRequest visit) {
+        String table = BYTE_ORDER_MARK + AdminReportCsv.of(read(visit));
+        LocalDate today = LocalDate.ofInstant(visit.now(), ZoneOffset.UTC);
+        return HttpResponse.ok(table.getBytes(StandardCharsets.UTF_8))
+                .contentType("text/csv; charset=utf-8")
+                .header("Content-Disposition", "attachment; filename=backups-" + today + ".csv");
+    }
+
+    private static AdminReport read(ConsoleRequest visit) {
+        return AdminReportReader.read(visit.api(), scope(visit), visit.now());
+    }
+
+    private static AdminReportReader.Scope scope(ConsoleRequest visit) {
+        String days = visit.field("days");
+        String group = visit.field("group");
+        return new AdminReportReader.Scope(
+                days.matches("[0-9]{1,9}") ? Integer.parseInt(days) : WEEK,
+                group.isEmpty() ? null : group,
+                null);
+    }
+}
