@@ -7,7 +7,7 @@
 !{var admin = visit.rights().may(Permission.ADMINISTER); var needs = ListSlice.of(model.needs(), visit.field("things"));}
 @template.kit.page(visit = visit, title = "Alerts", content = @`
 <div class="head">
-  <div id="head" data-live><h1>${model.title()}</h1><p>As node ${visit.status().node()} sees it. Alerts are sent once when a problem starts and once when it is resolved.</p></div>
+  <div id="head" data-live><h1>${model.title()}</h1><p>As node ${visit.status().node()} sees it. Alerts are sent when a problem starts, as reminders while it lasts, and when it is resolved.</p></div>
   <div class="row">@template.kit.cli("holdfast status")
     @if(admin)<a class="btn primary" href="${AlertChannelPage.PATH}">@template.kit.i("plus")Add an alert…</a>@endif</div>
 </div>
@@ -27,7 +27,7 @@
   !{var ways = ListSlice.of(model.routes().get(), visit.field("alerts"));}
   <section class="block" id="alerts" data-live><header><h2>Who is notified</h2>@template.kit.cli("holdfast alert list")</header>
     @if(ways.total() == 0)
-      <div class="empty">@template.kit.i("mail")<h3>Nobody is notified</h3><p>Without an alert, a failed backup can go unnoticed. Alerts are sent by mail, Slack, Teams, a webhook or a program.</p></div>
+      <div class="empty">@template.kit.i("mail")<h3>Nobody is notified</h3><p>Without an alert, a failed backup can go unnoticed. Alerts are sent by mail, Slack, Teams, a webhook or a program, and can carry a daily or weekly report.</p></div>
     @else
       <table>
         <thead><tr><th>Alert</th><th class="p2">Reports</th><th><span class="sr">Actions</span></th></tr></thead>

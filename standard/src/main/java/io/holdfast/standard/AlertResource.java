@@ -49,7 +49,10 @@ public record AlertResource(
                     "owner",
                     "group",
                     "gather",
-                    "ownersAt");
+                    "ownersAt",
+                    "remind",
+                    "report",
+                    "reportAt");
     private static final List<String> OF_MAIL =
             List.of(
                     "to",
@@ -322,6 +325,7 @@ public record AlertResource(
     /** The resource in its stored form. What is not set stays so: TLS follows the port. */
     static Resource checked(Resource resource) {
         AlertResource alert = of(resource);
+        var _ = AlertTimes.of(resource);
         Map<String, String> info = new TreeMap<>(resource.info());
         info.replace("gather", TimeSpan.of(alert.gather()));
         alert.mail()

@@ -599,6 +599,7 @@ final class NodeServer implements AutoCloseable {
         parts.add(methods);
         ApprovalClusterAccess registrar = ApprovalClusterAccess.of(log, api.serving());
         NodeApi whole = Apis.of(parts.toArray());
+        alerts.reportFrom(whole);
         ApprovalGate eyes =
                 new ApprovalGate(config.node(), whole, registrar, revocations, audit, clock);
         NodeApi gated =

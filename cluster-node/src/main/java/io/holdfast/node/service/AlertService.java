@@ -2,6 +2,8 @@ package io.holdfast.node.service;
 
 import io.holdfast.node.alerts.AlertDispatcher;
 import io.holdfast.node.alerts.HealthSnapshot;
+import io.holdfast.node.api.AdminReport;
+import io.holdfast.node.api.AdminReportReader;
 import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
@@ -19,6 +21,7 @@ import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import java.security.PrivateKey;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +48,7 @@ public final class AlertService implements AutoCloseable {
     private final RaftClusterStateStore log;
     private final PeerMonitor watch;
     private final AlertDispatcher dispatcher;
+    private volatile @Nullable NodeApi api;
 
     /** @param key of this node's certificate */
     public AlertService(
@@ -56,7 +61,28 @@ public final class AlertService implements AutoCloseable {
         this.log = log;
         this.watch = watch;
         this.dispatcher =
-                new AlertDispatcher(self, config.data(), key, log::submit, threads, clock);
+                new AlertDispatcher(
+                        self,
+                        config.data(),
+                        key,
+                        log::submit,
+                        scope -> report(scope, clock.instant()),
+                        threads,
+                        clock);
+    }
+
+    /** Sets the API from which reports are read. It is put together after this service has started. */
+    public void reportFrom(NodeApi whole) {
+        api = whole;
+    }
+
+    private AdminReport report(AdminReportReader.Scope scope, Instant now) {
+        NodeApi whole = api;
+        if (whole == null) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE, "Node " + self + " is starting", "");
+        }
+        return AdminReportReader.read(whole, scope, now);
     }
 
     /** Begins to look. */

@@ -292,6 +292,16 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "gather", "TIME", "How long to collect events into one message. Default: 1m."),
             ResourceField.optional(
+                    "remind",
+                    "TIME",
+                    "Send problems again that are still open after this time; or off. Default: 1d."),
+            ResourceField.optional(
+                    "report", "PERIOD", "Also send the report: daily, or weekly on Mondays."),
+            ResourceField.optional(
+                    "reportAt",
+                    "TIME",
+                    "When the report is sent, as in '07:00 Europe/Berlin'. Default: 07:00 UTC."),
+            ResourceField.optional(
                     "ownersAt",
                     "PLACE...",
                     "Data owners may have their own messages sent through this channel to a mail domain, or to URLs with this prefix: https://hooks.example.org/. May be repeated."));
@@ -310,7 +320,7 @@ public enum EditableResourceType {
 
     /** The fields whose values are keywords, in any letter case. */
     private static final Set<String> KEYWORDS =
-            Set.of("level", "greenAt", "site", "via", "tls", "severity");
+            Set.of("level", "greenAt", "site", "via", "tls", "severity", "report");
 
     private static final String REGION = "region";
 

@@ -1,6 +1,8 @@
 package io.holdfast.node.alerts;
 
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.AdminReport;
+import io.holdfast.node.api.AdminReportReader;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
@@ -21,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +40,7 @@ public final class AlertDispatcher {
     private final Path books;
     private final AlertTransport transport;
     private final Consumer<StateCommand> record;
+    private final Function<AdminReportReader.Scope, AdminReport> reports;
     private final Executor threads;
     private final InstantSource clock;
     private final Map<UUID, AlertOutbox> outboxes = new ConcurrentHashMap<>();
@@ -50,12 +54,14 @@ public final class AlertDispatcher {
      * @param data its data folder
      * @param key of its certificate
      * @param record writes into the cluster state, or throws
+     * @param reports makes one, or throws an {@link ApiException}
      */
     public AlertDispatcher(
             String self,
             Path data,
             PrivateKey key,
             Consumer<StateCommand> record,
+            Function<AdminReportReader.Scope, AdminReport> reports,
             Executor threads,
             InstantSource clock) {
         this(
@@ -63,6 +69,7 @@ public final class AlertDispatcher {
                 data.resolve("alerts"),
                 new MultiChannelAlertTransport(self, data, key, MultiChannelAlertTransport.LIMIT),
                 record,
+                reports,
                 threads,
                 clock);
     }
@@ -72,12 +79,14 @@ public final class AlertDispatcher {
             Path books,
             AlertTransport transport,
             Consumer<StateCommand> record,
+            Function<AdminReportReader.Scope, AdminReport> reports,
             Executor threads,
             InstantSource clock) {
         this.self = self;
         this.books = books;
         this.transport = transport;
         this.record = record;
+        this.reports = reports;
         this.threads = threads;
         this.clock = clock;
     }
@@ -117,7 +126,7 @@ public final class AlertDispatcher {
             outbox(alert).round(alert, pending, now);
         } catch (ApiException e) {
             LOG.info(
-                    "Delivery of alert {} will be recorded later: {}",
+                    "Alert {} will try again to make its report, or to record a delivery: {}",
                     LogSanitizer.of(alert.name()),
                     e.getMessage());
         } finally {
@@ -133,7 +142,8 @@ public final class AlertDispatcher {
                                 id,
                                 transport,
                                 new SentAlertsFile(books.resolve(id + ".json")),
-                                record));
+                                record,
+                                reports));
     }
 
     /** The alerts that this node cannot send, by name. */

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
  * @param over reported problems that are now resolved
  * @param still keys of the problems reported earlier that are not resolved
  * @param whole whether the sender speaks for the cluster, not only for itself
+ * @param reminder whether its news were reported before, and are still open
  */
 record AlertMessage(
         UUID id,
@@ -30,8 +31,9 @@ record AlertMessage(
         List<AlertLine> news,
         List<AlertLine> over,
         List<String> still,
-        boolean whole)
-        implements OutgoingMessage {
+        boolean whole,
+        boolean reminder)
+        implements ChannelMessage {
     private static final int MOST_LINES = 60;
 
     /** Teams takes 28 kB, with all that stands around the lines. */
@@ -46,12 +48,26 @@ record AlertMessage(
         over = over.stream().sorted(AlertLine.ORDER).toList();
     }
 
+    /** One that is no reminder. */
+    AlertMessage(
+            UUID id,
+            String cluster,
+            String node,
+            String alert,
+            List<AlertLine> news,
+            List<AlertLine> over,
+            List<String> still,
+            boolean whole) {
+        this(id, cluster, node, alert, news, over, still, whole, false);
+    }
+
     boolean isAllWell() {
         return whole && news.isEmpty() && still.isEmpty();
     }
 
     /** {@code critical} or {@code warning}; {@code over} without news. */
-    String severity() {
+    @Override
+    public String severity() {
         return news.isEmpty() ? "over" : AlertResource.word(news.getFirst().severity());
     }
 
@@ -62,6 +78,7 @@ record AlertMessage(
         return "[Holdfast "
                 + cluster
                 + "] "
+                + (reminder ? "Still open: " : "")
                 + (isAllWell()
                         ? "All problems are resolved"
                         : severity().toUpperCase(Locale.ROOT)
@@ -129,6 +146,7 @@ record AlertMessage(
                 .put("newsCount", news.size())
                 .put("over", items(over))
                 .put("overCount", over.size())
+                .put("reminder", reminder)
                 .build();
     }
 

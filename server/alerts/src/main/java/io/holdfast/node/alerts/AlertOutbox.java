@@ -1,9 +1,12 @@
 package io.holdfast.node.alerts;
 
+import io.holdfast.node.api.AdminReport;
+import io.holdfast.node.api.AdminReportReader;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.SentAlerts;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.AlertTimes;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
@@ -13,11 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,7 +40,9 @@ final class AlertOutbox {
     private final SentAlertsFile own;
     private final DeferredMailQueue deferred;
     private final Consumer<StateCommand> record;
+    private final Function<AdminReportReader.Scope, AdminReport> reports;
     private final AlertRateLimiter pacing = new AlertRateLimiter();
+    private final AlertRateLimiter reportPacing = new AlertRateLimiter();
 
     /** What was sent, until the cluster state is seen to have it. */
     private List<StateCommand.AlertTold> unnoted = List.of();
@@ -46,12 +52,17 @@ final class AlertOutbox {
     private @Nullable Resource tried;
 
     AlertOutbox(
-            UUID id, AlertTransport transport, SentAlertsFile own, Consumer<StateCommand> record) {
+            UUID id,
+            AlertTransport transport,
+            SentAlertsFile own,
+            Consumer<StateCommand> record,
+            Function<AdminReportReader.Scope, AdminReport> reports) {
         this.id = id;
         this.transport = transport;
         this.own = own;
         this.deferred = new DeferredMailQueue(transport);
         this.record = record;
+        this.reports = reports;
     }
 
     /** Why it cannot send. A failure stands until something was sent. */
@@ -78,10 +89,19 @@ final class AlertOutbox {
             unnoted.forEach(record);
             return;
         }
+        sendProblems(resource, pending, now);
+        if (pending.leads() && unnoted.isEmpty()) {
+            sendReport(resource, pending, now);
+        }
+    }
+
+    private void sendProblems(Resource resource, PendingAlerts pending, Duration now) {
         AlertResource alert = AlertResource.of(resource);
+        SentAlerts shared = pending.state.alertBook(id);
         Map<String, Long> told = new TreeMap<>(own.book().open());
         if (pending.leads()) {
             told.putAll(shared.open());
+            told.keySet().removeIf(ReportPeriods::isKey);
         }
         List<AlertLine> wrong = pending.wrong(alert);
         pacing.saw(wrong, now);
@@ -104,9 +124,14 @@ final class AlertOutbox {
                 still.add(notice.key());
             }
         });
+        boolean reminds = news.isEmpty() && ended.isEmpty();
+        if (reminds) {
+            news.addAll(pending.lasting(AlertTimes.of(resource), wrong, told));
+            still.removeAll(Set.copyOf(keys(news, _ -> true)));
+        }
         if (news.isEmpty() && over.isEmpty()) {
             pacing.rest();
-            note(pending, news, ended);
+            note(pending, news, ended, false);
         } else if (pacing.isDue(alert.gather(), news.stream().anyMatch(AlertLine::isUrgent), now)) {
             AlertMessage message =
                     new AlertMessage(
@@ -119,14 +144,52 @@ final class AlertOutbox {
                                     : news.stream().map(AlertLine::unquoted).toList(),
                             over,
                             still,
-                            pending.leads());
+                            pending.leads(),
+                            reminds);
             deferred.retry(resource); // so that no alarm arrives after its all-clear
             if (send(resource, message)) {
                 pacing.sent(message, now);
-                note(pending, news, ended);
+                note(pending, news, ended, reminds);
             } else {
                 pacing.failed(now);
             }
+        }
+    }
+
+    private void sendReport(Resource resource, PendingAlerts pending, Duration now) {
+        AlertResource alert = AlertResource.of(resource);
+        AlertTimes times = AlertTimes.of(resource);
+        SentAlerts book = pending.state.alertBook(id);
+        Optional<String> key = ReportPeriods.unsent(times, book, pending.now());
+        if (key.isEmpty()) {
+            reportPacing.rest();
+            return;
+        }
+        if (!reportPacing.isDue(alert.gather(), true, now)) {
+            return;
+        }
+        reportPacing.failed(now); // unless it gets through: making it may throw
+        AlertTimes.Report every = times.report().orElseThrow();
+        ReportMessage message =
+                new ReportMessage(
+                        UUID.nameUUIDFromBytes((id + key.get()).getBytes(StandardCharsets.UTF_8)),
+                        pending.cluster(),
+                        pending.self,
+                        alert.name(),
+                        every,
+                        reports.apply(ReportPeriods.scope(alert, every)));
+        if (send(resource, message)) {
+            reportPacing.mended();
+            // With the book's own epoch: a report tells of no failover.
+            unnoted =
+                    List.of(
+                            new StateCommand.AlertTold(
+                                    id,
+                                    book.messages() + 1,
+                                    book.epoch(),
+                                    List.of(key.get()),
+                                    ReportPeriods.sent(book)));
+            unnoted.forEach(record);
         }
     }
 
@@ -143,6 +206,9 @@ final class AlertOutbox {
         if (failure.isEmpty() || !alert.equals(tried)) {
             pacing.mended();
         }
+        if (!alert.equals(tried)) {
+            reportPacing.mended();
+        }
         tried = alert;
         try {
             transport.check(alert);
@@ -153,19 +219,20 @@ final class AlertOutbox {
     }
 
     /** Sends now, from any thread. @return whether anybody has got it */
-    boolean send(Resource alert, AlertMessage message) {
+    boolean send(Resource alert, ChannelMessage message) {
+        String name = AlertLine.harmless(alert.name());
         try {
             AlertTransport.Delivery delivery = transport.send(alert, message);
             delivery.deferred().forEach(recipient -> deferred.add(recipient, message));
             failure = delivery.refusal().flatMap(why -> because(alert, why));
             lack = Optional.empty();
-            LOG.info("Alert {} sent: {}", message.alert(), message.subject());
+            LOG.info("Alert {} sent: {}", name, message.subject());
             return true;
         } catch (IOException e) {
             String why = AlertLine.harmless(String.valueOf(e.getMessage()));
             failure = because(alert, why);
             lack = Optional.empty();
-            LOG.warn("Alert {} could not send '{}': {}", message.alert(), message.subject(), why);
+            LOG.warn("Alert {} could not send '{}': {}", name, message.subject(), why);
             return false;
         }
     }
@@ -186,37 +253,52 @@ final class AlertOutbox {
         return UUID.nameUUIDFromBytes(parts.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    private void note(PendingAlerts pending, List<AlertLine> news, List<AlertLine> ended) {
+    /** @param again whether the news are a reminder: their keys are ended and begun anew, which renews their time */
+    private void note(
+            PendingAlerts pending, List<AlertLine> news, List<AlertLine> ended, boolean again) {
         List<AlertLine> all = Stream.concat(news.stream(), ended.stream()).toList();
         Epoch epoch = pending.state.epoch();
         if (all.stream().anyMatch(AlertLine::isOwn)) {
-            own.note(
-                    new StateCommand.AlertTold(
-                            id,
-                            own.book().messages() + 1,
+            entries(
+                            own.book().messages(),
                             epoch,
                             keys(news, AlertLine::isOwn),
-                            keys(ended, AlertLine::isOwn)),
-                    pending.nowMicros);
+                            keys(ended, AlertLine::isOwn),
+                            again)
+                    .forEach(entry -> own.note(entry, pending.nowMicros));
         }
         if (all.stream().allMatch(AlertLine::isOwn)) {
             return;
         }
-        List<String> begun = keys(news, n -> !n.isOwn() && !n.isEvent());
-        List<String> gone = keys(ended, n -> !n.isOwn());
-        long before = pending.state.alertBook(id).messages();
-        int last = Math.max(begun.size(), gone.size()) / KEYS_OF_ENTRY;
         unnoted =
-                IntStream.rangeClosed(0, last)
-                        .mapToObj(i ->
-                                new StateCommand.AlertTold(
-                                        id,
-                                        i == last ? before + 1 : before,
-                                        epoch,
-                                        part(begun, i),
-                                        part(gone, i)))
-                        .toList();
+                entries(
+                        pending.state.alertBook(id).messages(),
+                        epoch,
+                        keys(news, n -> !n.isOwn() && !n.isEvent()),
+                        keys(ended, n -> !n.isOwn()),
+                        again);
         unnoted.forEach(record);
+    }
+
+    /** The records of one message. Only the last counts it. */
+    private List<StateCommand.AlertTold> entries(
+            long before, Epoch epoch, List<String> begun, List<String> gone, boolean again) {
+        List<StateCommand.AlertTold> entries = new ArrayList<>();
+        int last = Math.max(begun.size(), gone.size()) / KEYS_OF_ENTRY;
+        for (int i = 0; i <= last; i++) {
+            if (again) {
+                entries.add(
+                        new StateCommand.AlertTold(id, before, epoch, List.of(), part(begun, i)));
+            }
+            entries.add(
+                    new StateCommand.AlertTold(
+                            id,
+                            i == last ? before + 1 : before,
+                            epoch,
+                            part(begun, i),
+                            part(gone, i)));
+        }
+        return entries;
     }
 
     private static List<String> part(List<String> keys, long number) {

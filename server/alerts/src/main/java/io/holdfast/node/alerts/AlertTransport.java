@@ -15,7 +15,7 @@ interface AlertTransport {
      *
      * @throws IOException when nobody is known to have it
      */
-    Delivery send(Resource alert, AlertMessage message) throws IOException;
+    Delivery send(Resource alert, ChannelMessage message) throws IOException;
 
     /**
      * The outcome of a message that at least one recipient has got.

@@ -25,7 +25,7 @@ final class DeferredMailQueue {
     private static final Duration INTERVAL = Duration.ofMinutes(5);
     private static final int MAX_PER_RECIPIENT = 50;
 
-    private record Pending(String recipient, AlertMessage letter) {}
+    private record Pending(String recipient, ChannelMessage letter) {}
 
     private final AlertTransport transport;
     private final Queue<Pending> queue = new ConcurrentLinkedQueue<>();
@@ -35,7 +35,7 @@ final class DeferredMailQueue {
         this.transport = transport;
     }
 
-    void add(String recipient, AlertMessage letter) {
+    void add(String recipient, ChannelMessage letter) {
         List<Pending> earlier =
                 queue.stream().filter(p -> p.recipient().equals(recipient)).toList();
         if (earlier.size() >= MAX_PER_RECIPIENT) {

@@ -92,7 +92,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
     }
 
     @Override
-    public Delivery send(Resource resource, AlertMessage letter) throws IOException {
+    public Delivery send(Resource resource, ChannelMessage letter) throws IOException {
         AlertResource alert = AlertResource.of(resource);
         String secret = secret(resource);
         return switch (alert.via()) {

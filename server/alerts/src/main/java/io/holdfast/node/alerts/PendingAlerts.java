@@ -9,6 +9,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.AlertTimes;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
@@ -106,6 +107,10 @@ final class PendingAlerts {
         return snapshot.leader() == HealthSnapshot.Leader.SELF && state.draining().isEmpty();
     }
 
+    Instant now() {
+        return Instant.EPOCH.plus(nowMicros, ChronoUnit.MICROS);
+    }
+
     String cluster() {
         return state.mbr().map(Mbr::name).orElse("");
     }
@@ -122,6 +127,26 @@ final class PendingAlerts {
                 .filter(n -> covers(alert, n) && !n.subject().equals(itself))
                 .filter(n -> !(anotherWatches && n.kind().equals(AlertLine.NO_LEADER)))
                 .toList();
+    }
+
+    /**
+     * The problems to remind of: all that last, once one of them is due, so that they share one message from then on.
+     *
+     * @param told when each was last reported, by key
+     */
+    List<AlertLine> lasting(AlertTimes times, List<AlertLine> wrong, Map<String, Long> told) {
+        // An alarm is an event: it does not last.
+        List<AlertLine> open =
+                wrong.stream().filter(n -> !n.kind().equals(AlertLine.ALARM)).toList();
+        long oldest =
+                open.stream()
+                        .mapToLong(n -> told.getOrDefault(n.key(), nowMicros))
+                        .min()
+                        .orElse(nowMicros);
+        Duration age = Duration.of(nowMicros - oldest, ChronoUnit.MICROS);
+        return times.remind().filter(after -> age.compareTo(after) >= 0).isPresent()
+                ? open.stream().sorted(AlertLine.ORDER).toList()
+                : List.of();
     }
 
     /** The changes of the active site after an epoch. */

@@ -1,8 +1,13 @@
 package io.holdfast.node.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.node.api.AdminReport;
+import io.holdfast.node.api.AdminReportReader;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.state.TestCluster;
@@ -22,8 +27,10 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -54,6 +61,9 @@ class AlertDispatcherTest {
     @TempDir Path folder;
     private TestCluster cluster = TestCluster.create().put(alert("ops", Map.of()));
     private final List<AlertMessage> sent = new ArrayList<>();
+    private final List<ReportMessage> reports = new ArrayList<>();
+    private final List<AdminReportReader.Scope> asked = new ArrayList<>();
+    private boolean catalogAnswers = true;
     private final Map<String, AlertDispatcher> tellers = new HashMap<>();
     private final Set<String> broken = new HashSet<>();
     private AlertTransport transport = new Kept();
@@ -81,12 +91,16 @@ class AlertDispatcherTest {
         public void check(Resource alert) {}
 
         @Override
-        public Delivery send(Resource alert, AlertMessage message) throws IOException {
+        public Delivery send(Resource alert, ChannelMessage message) throws IOException {
             if (broken.contains(alert.name()) || message.json().print().contains(SPAM)) {
                 attempts++;
                 throw new IOException("it is down");
             }
-            sent.add(message);
+            if (message instanceof ReportMessage report) {
+                reports.add(report);
+            } else {
+                sent.add((AlertMessage) message);
+            }
             return Delivery.COMPLETE;
         }
     }
@@ -98,6 +112,27 @@ class AlertDispatcherTest {
         cluster.apply(command);
     }
 
+    private AdminReport report(AdminReportReader.Scope scope) {
+        if (!catalogAnswers) {
+            throw new ApiException(ApiException.Kind.UNAVAILABLE, "No catalog answers", "");
+        }
+        asked.add(scope);
+        Moment at = Moment.of(cluster.now());
+        return new AdminReport(at, at, Outcomes.NONE, List.of(), List.of(), List.of(), null);
+    }
+
+    /** Lets the time pass until the next such hour of UTC, without a round. */
+    private void skipTo(int hour) {
+        Instant at = Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS);
+        Instant next = at.truncatedTo(ChronoUnit.DAYS).plus(Duration.ofHours(hour));
+        skip(Duration.between(at, next.isAfter(at) ? next : next.plus(Duration.ofDays(1))));
+    }
+
+    private void skip(Duration time) {
+        now = now.plus(time);
+        cluster.pass(time);
+    }
+
     private AlertDispatcher teller() {
         return tellers.computeIfAbsent(
                 node,
@@ -107,6 +142,7 @@ class AlertDispatcherTest {
                                 folder.resolve(id),
                                 transport,
                                 this::write,
+                                this::report,
                                 Runnable::run,
                                 () -> Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS)));
     }
@@ -134,6 +170,109 @@ class AlertDispatcherTest {
         return IntStream.range(0, clients)
                 .mapToObj(i -> need("missed-backup", "client c" + i))
                 .toArray(Need[]::new);
+    }
+
+    @Test
+    void whatLastsIsRemindedOfOnceADayInOneMessageAlsoAfterARestart() {
+        assertThat(during(5, FAILED)).hasSize(1);
+        skip(Duration.ofHours(12));
+        assertThat(during(5, FAILED, DISK)).hasSize(1);
+        skip(Duration.ofHours(11));
+        assertThat(during(5, FAILED, DISK)).isEmpty();
+        for (int day = 0; day < 2; day++) {
+            skip(Duration.ofHours(1));
+            assertThat(during(5, FAILED, DISK))
+                    .containsExactly("Still open: CRITICAL failed-backup: client crit, and 1 more");
+            tellers.clear();
+            skip(Duration.ofHours(23));
+            assertThat(during(5, FAILED, DISK)).isEmpty();
+        }
+        assertThat(sent).extracting(AlertMessage::id).doesNotHaveDuplicates();
+        assertThat(during(5)).containsExactly("All problems are resolved");
+    }
+
+    @Test
+    void aNodeWithoutALeaderRemindsByItselfUnlessRemindersAreOff() {
+        cluster.put(alert("quiet", Map.of("remind", "off")));
+        leader = HealthSnapshot.Leader.NONE;
+        assertThat(during(5)).hasSize(2);
+        skip(Duration.ofDays(1));
+        assertThat(during(30)).containsExactly("Still open: CRITICAL no-leader: cluster");
+        assertThat(sent.getLast().alert()).isEqualTo("ops");
+    }
+
+    @Test
+    void aDailyReportComesOnceADayOverARestartAndAFailover() {
+        skipTo(12);
+        cluster.put(alert("ops", Map.of("report", "daily", "reportAt", "7:00 Asia/Dubai")));
+        assertThat(during(5)).isEmpty();
+        assertThat(reports).hasSize(1);
+        tellers.clear();
+        skipTo(2);
+        assertThat(during(55)).as("its key is no problem that is over").isEmpty();
+        assertThat(reports).hasSize(1);
+        during(10);
+        assertThat(reports).hasSize(2);
+
+        node = "d1";
+        cluster = cluster.failover(new Epoch(2, Site.DR));
+        assertThat(during(30)).containsExactly("CRITICAL failover: epoch 2.dr");
+        assertThat(reports).hasSize(2);
+        skip(Duration.ofDays(3));
+        during(30);
+        assertThat(reports).extracting(ReportMessage::id).hasSize(3).doesNotHaveDuplicates();
+        assertThat(asked).containsOnly(new AdminReportReader.Scope(1, null, null));
+        assertThat(cluster.state().alertBook(alert("ops", Map.of()).id()).open()).hasSize(1);
+    }
+
+    @Test
+    void aWeeklyReportComesOnMondaysAndOnlyFromTheLeader() {
+        skipTo(12);
+        cluster.put(alert("ops", Map.of("report", "weekly", "owner", "finance")));
+        leader = HealthSnapshot.Leader.OTHER;
+        during(5);
+        assertThat(reports).isEmpty();
+        leader = HealthSnapshot.Leader.SELF;
+        for (int day = 0; day <= 14; day++) {
+            during(5);
+            skipTo(12);
+        }
+        assertThat(reports.stream().skip(1))
+                .extracting(r ->
+                        Instant.parse(r.report().until().iso())
+                                .atZone(ZoneOffset.UTC)
+                                .getDayOfWeek())
+                .containsExactly(DayOfWeek.MONDAY, DayOfWeek.MONDAY);
+        assertThat(asked).containsOnly(new AdminReportReader.Scope(8, null, "finance"));
+    }
+
+    @Test
+    void aReportThatFailsComesLaterAndOneThatIsNotRecordedKeepsItsId() {
+        skipTo(12);
+        cluster.put(alert("ops", Map.of("report", "daily")));
+        catalogAnswers = false;
+        assertThat(during(5, FAILED)).as("problems are sent all the same").hasSize(1);
+        catalogAnswers = true;
+        broken.add("ops");
+        during(10, FAILED);
+        assertThat(reports).isEmpty();
+        broken.clear();
+        writable = false;
+        during(30, FAILED);
+        assertThat(reports).hasSize(1);
+        tellers.clear();
+        writable = true;
+        during(30, FAILED);
+        assertThat(reports).hasSize(2);
+        assertThat(reports.getLast().id()).isEqualTo(reports.getFirst().id());
+    }
+
+    @Test
+    void timesThatMakeNoSenseAreRefused() {
+        Map.of("report", "monthly", "reportAt", "07:00 Mars/Base", "remind", "5m")
+                .forEach((key, value) ->
+                        assertThatThrownBy(() -> alert("ops", Map.of(key, value)))
+                                .hasMessageContaining(value));
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.AlertTimes;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
@@ -64,6 +65,11 @@ public final class MixedVersionGuard {
         }
         if (DomainKeyResource.hasSignature(resource)) {
             // A node of 0.2 would refuse the entry, and keep the old passphrase.
+            return Optional.of(new Release(0, 3, 0));
+        }
+        if (resource.type() == Resource.Type.ALERT
+                && AlertTimes.FIELDS.stream().anyMatch(resource.info()::containsKey)) {
+            // A leader of 0.2 would announce the key of the last report as a resolved problem.
             return Optional.of(new Release(0, 3, 0));
         }
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would

@@ -3,9 +3,11 @@ package io.holdfast.node.state;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Resource;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +19,21 @@ class MixedVersionGuardTest {
 
     private static StateCommand put(Resource resource) {
         return new StateCommand.PutResource(resource, StateCommand.ANY_VERSION);
+    }
+
+    @Test
+    void anAlertWithAReportWaitsForTheLastNode() {
+        StateCommand report =
+                put(
+                        EditableResourceType.ALERT.resource(
+                                new UUID(7, 7),
+                                "ops",
+                                Map.of("via", "slack", "report", "daily"),
+                                "",
+                                Optional.empty()));
+        assertThatThrownBy(() -> mixed.requireKnown(report))
+                .hasMessageContaining("alert 'ops': it needs 0.3 on every node");
+        upgraded.requireKnown(report);
     }
 
     @Test

@@ -4,6 +4,8 @@ import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.AlertTimes;
+import io.holdfast.standard.Resource;
 import io.holdfast.web.page.PageFormat;
 import java.util.List;
 import java.util.Optional;
@@ -26,13 +28,11 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
     static AlertsPage of(List<Need> needs, Optional<List<ResourceView>> alerts) {
         return new AlertsPage(
                 needs,
-                alerts.map(all ->
-                        all.stream()
-                                .map(a -> way(AlertResource.of(a.toResource()), needs))
-                                .toList()));
+                alerts.map(all -> all.stream().map(a -> way(a.toResource(), needs)).toList()));
     }
 
-    private static Channel way(AlertResource alert, List<Need> needs) {
+    private static Channel way(Resource resource, List<Need> needs) {
+        AlertResource alert = AlertResource.of(resource);
         String to =
                 switch (alert.via()) {
                     case MAIL -> "Mail to " + String.join(", ", alert.mail().orElseThrow().to());
@@ -48,7 +48,11 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
                                 ? "Critical problems"
                                 : "Everything")
                         + alert.owner().map(o -> ", of the clients of " + o).orElse("")
-                        + alert.group().map(g -> ", of group " + g).orElse(""),
+                        + alert.group().map(g -> ", of group " + g).orElse("")
+                        + AlertTimes.of(resource)
+                                .report()
+                                .map(r -> "; a " + AlertResource.word(r) + " report")
+                                .orElse(""),
                 needs.stream()
                         .filter(n ->
                                 n.kind().equals("alert-fails")

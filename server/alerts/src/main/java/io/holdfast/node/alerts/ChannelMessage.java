@@ -1,0 +1,10 @@
+package io.holdfast.node.alerts;
+
+/** A message to an alert's own recipients: problems, or a report. */
+interface ChannelMessage extends OutgoingMessage {
+    /** The name of the alert. */
+    String alert();
+
+    /** For programs: {@code critical}, {@code warning}, {@code over} or {@code report}. */
+    String severity();
+}

@@ -1,0 +1,78 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.node.api.AdminReport;
+import io.holdfast.node.api.AdminReportText;
+import io.holdfast.standard.AlertTimes;
+import io.holdfast.standard.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The administrator's report as a message. Pure.
+ *
+ * @param id the same for each attempt to send the report of one period, by any node
+ */
+record ReportMessage(
+        UUID id,
+        String cluster,
+        String node,
+        String alert,
+        AlertTimes.Report every,
+        AdminReport report)
+        implements ChannelMessage {
+    private static final int MOST_CLIENTS = 40;
+
+    /** With the subject and the last line, within Slack's 50 blocks. */
+    private static final int MOST_LINES = 90;
+
+    ReportMessage {
+        cluster = AlertLine.harmless(cluster);
+        alert = AlertLine.harmless(alert);
+    }
+
+    @Override
+    public String severity() {
+        return "report";
+    }
+
+    @Override
+    public String subject() {
+        return "[Holdfast %s] %s report: %s"
+                .formatted(
+                        cluster,
+                        every == AlertTimes.Report.DAILY ? "Daily" : "Weekly",
+                        AdminReportText.headline(report));
+    }
+
+    @Override
+    public List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        AdminReportText.lines(report, MOST_CLIENTS).stream()
+                .limit(MOST_LINES)
+                .forEach(line -> lines.add(AlertLine.harmless(line)));
+        lines.add("Sent by node " + node + " for alert " + alert + ".");
+        return lines;
+    }
+
+    /** With the fields of an alert message, so that a receiver of those can read it. */
+    @Override
+    public Json json() {
+        return Json.object()
+                .put("id", id)
+                .put("cluster", cluster)
+                .put("node", node)
+                .put("alert", alert)
+                .put("severity", severity())
+                .put("subject", subject())
+                .put("text", text())
+                .put("allWell", report.problems().isEmpty())
+                .put("stillOpen", report.problems().size())
+                .put("news", Json.array(List.of()))
+                .put("newsCount", 0)
+                .put("over", Json.array(List.of()))
+                .put("overCount", 0)
+                .put("reminder", false)
+                .build();
+    }
+}

@@ -1,0 +1,57 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.node.api.AdminReportReader;
+import io.holdfast.replication.state.SentAlerts;
+import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.AlertTimes;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides which report an alert has yet to send. The last one that it has sent is a key in its {@link SentAlerts}, such as {@code
+ * report: 2026-12-28}, so that every later leader of either site knows it. Pure.
+ */
+final class ReportPeriods {
+    private static final String PREFIX = "report: ";
+
+    /** No time zone is further ahead of another. A later key was written by a wrong clock. */
+    private static final int MOST_DAYS_AHEAD = 2;
+
+    /** Today counts as a day, so seven would leave out the rest of last Monday. */
+    private static final int DAYS_OF_WEEKLY = 8;
+
+    private ReportPeriods() {}
+
+    static boolean isKey(String key) {
+        return key.startsWith(PREFIX);
+    }
+
+    /** The keys that the next report's replaces. */
+    static List<String> sent(SentAlerts book) {
+        return book.open().keySet().stream().filter(ReportPeriods::isKey).toList();
+    }
+
+    /** The key of the report that is due, unless it or a later one was sent. */
+    static Optional<String> unsent(AlertTimes times, SentAlerts book, Instant now) {
+        String latest = key(LocalDate.ofInstant(now, times.zone()).plusDays(MOST_DAYS_AHEAD));
+        return times.reportDue(now)
+                .map(ReportPeriods::key)
+                .filter(due ->
+                        sent(book).stream()
+                                .noneMatch(key ->
+                                        key.compareTo(due) >= 0 && key.compareTo(latest) <= 0));
+    }
+
+    private static String key(LocalDate day) {
+        return PREFIX + day;
+    }
+
+    static AdminReportReader.Scope scope(AlertResource alert, AlertTimes.Report every) {
+        return new AdminReportReader.Scope(
+                every == AlertTimes.Report.DAILY ? 1 : DAYS_OF_WEEKLY,
+                alert.group().orElse(null),
+                alert.owner().orElse(null));
+    }
+}

@@ -1,0 +1,95 @@
+package io.holdfast.standard;
+
+import java.time.DateTimeException;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.temporal.TemporalAdjusters;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a resource of type {@code alert} sends by the clock: reminders and reports.
+ *
+ * @param remind after how long open problems are sent again; empty for never
+ * @param report how often the administrator's report is sent; empty for never
+ * @param at the time of day of a report
+ */
+public record AlertTimes(
+        Optional<Duration> remind, Optional<Report> report, LocalTime at, ZoneId zone) {
+    /** Its fields in the resource. Release 0.2 has none of them. */
+    public static final List<String> FIELDS = List.of("remind", "report", "reportAt");
+
+    private static final String OFF = "off";
+    private static final Pattern AT = Pattern.compile("([01]?\\d|2[0-3]):([0-5]\\d)(?: +(\\S+))?");
+    private static final String AT_FORM = "a time and an optional zone, as in 07:00 Europe/Berlin";
+
+    /** How often a report is sent. */
+    public enum Report {
+        /** Every day. */
+        DAILY,
+        /** On Mondays. */
+        WEEKLY
+    }
+
+    /** Reads a resource. @throws FormatException naming the resource and the key */
+    public static AlertTimes of(Resource resource) {
+        ResourceInfo info = ResourceInfo.of(resource, Resource.Type.ALERT);
+        String at = info.optional("reportAt").orElse("07:00");
+        Matcher time = AT.matcher(at);
+        if (!time.matches()) {
+            throw info.refuse("reportAt", at, 0, AT_FORM);
+        }
+        try {
+            return new AlertTimes(
+                    remind(info),
+                    report(info),
+                    LocalTime.of(Integer.parseInt(time.group(1)), Integer.parseInt(time.group(2))),
+                    ZoneId.of(time.group(3) == null ? "UTC" : time.group(3)));
+        } catch (DateTimeException e) {
+            throw info.refuse("reportAt", at, time.start(3), AT_FORM);
+        }
+    }
+
+    private static Optional<Duration> remind(ResourceInfo info) {
+        String text = info.optional("remind").orElse("1d");
+        if (text.equals(OFF)) {
+            return Optional.empty();
+        }
+        Duration remind = info.parse("remind", text, TimeSpan::parse);
+        if (remind.compareTo(Duration.ofHours(1)) < 0
+                || remind.compareTo(Duration.ofDays(365)) > 0) {
+            throw info.refuse("remind", text, 0, "1h to 365d, or off");
+        }
+        return Optional.of(remind);
+    }
+
+    private static Optional<Report> report(ResourceInfo info) {
+        String text = info.optional("report").orElse(OFF);
+        return switch (text) {
+            case OFF -> Optional.empty();
+            case "daily" -> Optional.of(Report.DAILY);
+            case "weekly" -> Optional.of(Report.WEEKLY);
+            default -> throw info.refuse("report", text, 0, "one of daily, weekly, off");
+        };
+    }
+
+    /** The day of the newest report that is due by now; empty without reports. */
+    public Optional<LocalDate> reportDue(Instant now) {
+        LocalDate today = LocalDate.ofInstant(now, zone);
+        LocalDate day =
+                ZonedDateTime.of(today, at, zone).toInstant().isAfter(now)
+                        ? today.minusDays(1)
+                        : today;
+        return report.map(every ->
+                every == Report.DAILY
+                        ? day
+                        : day.with(TemporalAdjusters.previousOrSame(DayOfWeek.MONDAY)));
+    }
+}
