@@ -7,7 +7,7 @@
 !{boolean adds = model.name().isEmpty();}
 @template.kit.page(visit = visit, title = adds ? "Add an alert" : "Alert " + model.name(), content = @`
 <div class="head"><div><a class="crumb" href="/alerts">Alerts /</a><h1>${model.title()}</h1>
-  <p>@if(!model.tried().isEmpty())Alert ${model.name()} is saved. Each node sends a test, since any may be the last one running. Check that they arrived.
+  <p>@if(!model.tried().isEmpty())Alert ${model.name()} is saved. Each node sends a test, since any may be the last one running. ${model.tried().stream().allMatch(t -> t.problem() == null) ? "Check that they arrived." : "Correct it below, and test again."}
     @elseif(adds)Choose a channel that still works when the local site is lost.
     @else${AlertChannelPage.label(model.via())}. For another channel, add another alert.@endif</p></div></div>
 @if(!model.tried().isEmpty())<div class="gap2" role="status">@template.admin.results(model.tried())</div>@endif

@@ -1,14 +1,19 @@
 package io.holdfast.node.console.admin;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.cli.FormField;
 import io.holdfast.node.console.actions.CommandForm;
 import io.holdfast.standard.AlertResource.Via;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The fields that each channel of an alert has, in a page's words. Pure. */
 final class AlertChannelFields {
     private static final String SECRET = "secret-file";
+    private static final Pattern INVALID =
+            Pattern.compile("info '(\\w+)': ('.*') at position \\d+; expected (.*?)\\.?$");
 
     private enum Use {
         REQUIRED,
@@ -66,6 +71,24 @@ final class AlertChannelFields {
                             "Default: warning, which is every problem.",
                             "warning",
                             "critical"),
+                    field(
+                            "report",
+                            Use.OPTIONAL,
+                            "Report",
+                            "Success rates, restore tests and growth; weekly is on Mondays. Default: off.",
+                            "daily",
+                            "weekly",
+                            "off"),
+                    field(
+                            "report-at",
+                            Use.FOLDED,
+                            "Time of the report",
+                            "Such as 07:00 Europe/Berlin. Default: 07:00 UTC."),
+                    field(
+                            "remind",
+                            Use.FOLDED,
+                            "Remind after",
+                            "Problems that are still open are sent again. Such as 12h, 7d or off. Default: 1d."),
                     field(
                             "group",
                             Use.FOLDED,
@@ -127,6 +150,34 @@ final class AlertChannelFields {
                         .map(wording -> worded(find(whole, wording.key()), wording, edits))
                         .toList();
         return new CommandForm(whole.offer(), fields, whole.line(), false, whole.unknown());
+    }
+
+    /** A command's refusal with the label of the field that it is about, in place of keys and options. */
+    static ApiException plain(ApiException refusal, Via via) {
+        Matcher invalid = INVALID.matcher(String.valueOf(refusal.getMessage()));
+        if (invalid.find()) {
+            return new ApiException(
+                    refusal.kind(),
+                    "%s is not valid for “%s”."
+                            .formatted(invalid.group(2), label(invalid.group(1), via)),
+                    "Expected " + invalid.group(3) + ".");
+        }
+        return refusal.next().startsWith("Use --" + SECRET)
+                ? new ApiException(
+                        refusal.kind(),
+                        String.valueOf(refusal.getMessage()),
+                        "Fill in “" + label(SECRET, via) + "”.")
+                : refusal;
+    }
+
+    /** By a field's key in the form or in the resource: {@code report-at} or {@code reportAt}. */
+    private static String label(String key, Via via) {
+        return Stream.concat(own(via).stream(), COMMON.stream())
+                .filter(field ->
+                        field.key().replace("-", "").equalsIgnoreCase(key.replace("-", "")))
+                .map(Wording::label)
+                .findFirst()
+                .orElse(key);
     }
 
     private static CommandForm.Field find(CommandForm whole, String key) {

@@ -78,7 +78,8 @@ public record AlertChannelPage(
                 var _ = run.json(Object.class);
             }
         } catch (ApiException e) {
-            return page(visit, name, via, filled.values(), List.of(), e);
+            return page(
+                    visit, name, via, filled.values(), List.of(), AlertChannelFields.plain(e, via));
         }
         if (visit.field("test").isEmpty()) {
             return visit.done("/alerts", changes ? "Saved" : "Nothing to change");
