@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** The pages for common tasks: a stand-in, retention and an alert. */
+/** The pages for common tasks: a stand-in, retention, an alert and the report. */
 class ConsoleTasksIT extends ConsoleFixture {
     private static final String PASSPHRASE = "correct horse";
 
@@ -42,6 +42,8 @@ class ConsoleTasksIT extends ConsoleFixture {
                 addAStandIn();
                 setRetention();
                 addAnAlert("http://127.0.0.1:" + receiver.getAddress().getPort());
+                readTheReport();
+                takeOver();
             });
         } finally {
             receiver.stop(0);
@@ -60,11 +62,17 @@ class ConsoleTasksIT extends ConsoleFixture {
         awaitServed(made.get("link").asText(), "New password");
         choosePassword(made.get("link").asText());
         browser.await(browser.control("Add a client"));
+        walk("empty", List.of("/report"));
     }
 
     private void addAStandIn() throws Exception {
         Files.writeString(Files.createDirectory(temp.resolve("srv")).resolve("a"), "a");
-        holdfast(own("client add db1 --invite --address 127.66.6.2 --source @srv"));
+        browser.open("/start/client");
+        browser.type("Name", "db1");
+        browser.type("Folders", temp.resolve("srv").toString());
+        browser.type("Address", "127.66.6.2");
+        browser.press("Add the client");
+        installation.paste(browser.page.locator("#agent-local code").textContent(), "local", 0);
         browser.open("/clients/db1");
         browser.press("Add a stand-in");
         browser.await("Which machine replaces db1");
@@ -111,7 +119,8 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.type("From", "backup");
         browser.type("Mail server", "127.0.0.1:2525");
         browser.press("Save only");
-        assertThat(browser.page.locator("main [role=alert]").innerText()).contains("address");
+        assertThat(browser.page.locator("main [role=alert]").innerText())
+                .contains("'backup' is not valid for “From”");
         assertThat(browser.field("To").inputValue()).isEqualTo("ops@example.org");
         browser.look("alert-mail-refused");
 
@@ -128,5 +137,48 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.await("Every node has sent the test");
         assertThat(posted).filteredOn(body -> body.contains("only a test")).hasSize(2);
         assertThat(browser.page.content()).doesNotContain(receiver);
+    }
+
+    private void readTheReport() throws Exception {
+        holdfast(own("backup db1"));
+        String backup = holdfast(own("backups")).findValue("piece").asText();
+        holdfast(own("mark " + backup + " bad"));
+        holdfast(own("policy set keep-35-days --rpo 6h"));
+        holdfast(own("client add web1 --invite --address 127.66.6.3 --source @srv"));
+
+        browser.open("/report");
+        browser.await("1 client has a suspect or bad backup");
+        browser.look("report");
+        assertThat(Files.readAllLines(browser.download("CSV").path()))
+                .hasSize(3)
+                .anyMatch(row -> row.startsWith("\"db1\",") && row.contains(",bad,6h,"));
+        browser.open("/report?days=0");
+        browser.await("There is no report");
+        browser.look("report-refused");
+
+        holdfast(own("alert set ops --gather 1s"));
+        browser.open("/alerts");
+        browser.press("Change");
+        browser.page.locator("select[name=report]").selectOption("daily");
+        browser.press("Save only");
+        browser.await(browser.page.getByText("a daily report"));
+        browser.page.waitForCondition(() -> !reports().isEmpty());
+        assertThat(reports().getFirst()).contains("Client db1: backup marked bad", "Dedup ratio");
+    }
+
+    private List<String> reports() {
+        return posted.stream().filter(body -> body.contains("Daily report")).toList();
+    }
+
+    private void takeOver() throws Exception {
+        processes.kill(List.of("l1"));
+        holdfast(own("failover --force --yes"));
+        browser.open("https://127.66.7.1:8444/login");
+        signIn("admin", PASSWORD);
+        browser.open("/clients/db1/stand-in");
+        browser.await(browser.control("Restore$"));
+        browser.look("stand-in-at-dr");
+        walk("at-dr", List.of("/report"));
+        assertThat(browser.page.getByText("RPO of 6h not met").count()).as("web1").isOne();
     }
 }
