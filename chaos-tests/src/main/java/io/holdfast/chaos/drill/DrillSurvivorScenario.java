@@ -55,7 +55,7 @@ record DrillSurvivorScenario(
         screen.command(launch.agent(DrillTopology.OTHER_AGENT));
         waits.awaitStatus(
                 DrillTopology.OTHER + " to answer DR",
-                List.of(DrillTopology.OTHER_AGENT),
+                List.of(DrillTopology.agent(DrillTopology.OTHER_AGENT)),
                 RETURN_SECONDS,
                 s -> s.clients().stream().allMatch(c -> c.state().equals("ACTIVE")));
         screen.fact("DR has found its own agent, without a command");
