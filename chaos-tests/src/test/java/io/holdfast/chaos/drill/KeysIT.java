@@ -6,16 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.extract.StoreSet;
+import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.transport.auth.CertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -74,6 +81,9 @@ class KeysIT {
             cluster.processes.kill(List.of("d1"));
             assertThat(run(6, ada, "key", "passphrase", "remove", "init"))
                     .contains("Not confirmed by d1");
+            Path third = passphrase("third");
+            Object[] rotate = {"key", "rotate", "--new-passphrase-file", third, "--yes"};
+            assertThat(run(3, ada, rotate)).contains("needs every node", "d1");
             cluster.launch.server("d1");
             assertThat(
                             cluster.await(
@@ -83,9 +93,102 @@ class KeysIT {
                     .doesNotContain("init");
             assertOnlyOpens(ada, second);
 
-            recoverFromStore(ada, second);
+            byte[] leaked = Files.readAllBytes(cluster.launch.store("l1").resolve("KEYS"));
+            UUID fresh = rotate(ada, third, rotate);
+            assertOnlyOpens(third, ada);
+            assertLeakOpensOnly(leaked, ada, old, fresh);
+            RecoverIT.bare(1, "key", "list", "--context", bob.resolve("context.json"));
+            extract(0, third, old);
+            extract(0, third, fresh);
+            assertThat(cluster.says(0, "find", "file 7", "--client", SmallCluster.CLIENT, "--json"))
+                    .contains(old.toString(), fresh.toString());
+
+            // The stand-in was away during the rotation.
+            cluster.launch.agent("crit-dr");
+            cluster.awaitStatus(s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
+            cluster.holdfast.switchover("dr");
+            cluster.await(
+                    () -> cluster.holdfast.backup(SmallCluster.CLIENT, false),
+                    job -> job.state() == JobView.State.COMPLETE);
+            cluster.restoresTo(fresh, tree, "at-dr");
+
+            recoverFromStore(third, ada);
             cluster.restoresTo(old, tree, "recovered");
-            restoreAtHr(ada, old);
+            restoreAtHr(third, old);
+            restoreAtHr(third, fresh);
+        }
+    }
+
+    /** Interrupted once, after the new keyring is written. @return a backup from afterwards */
+    private UUID rotate(Path current, Path next, Object[] command) throws Exception {
+        run(0, current, "user", "add", "carol", "--role", "viewer");
+        cluster.processes.kill(List.of("agent-crit-dr"));
+        String settings = cluster.says(0, "export");
+        Path obstacle = Files.createDirectories(home.resolve("operator/identity/cert.pem.tmp/x"));
+        run(1, current, command);
+        SmallCluster.deleteTree(obstacle.getParent());
+        run(0, next, "key", "check");
+
+        Files.copy(next, cluster.passphrase, StandardCopyOption.REPLACE_EXISTING);
+        Map<String, String> examples =
+                Map.of(
+                        "db1",
+                        SmallCluster.CLIENT,
+                        "/srv/holdfast",
+                        home.toString(),
+                        "/mnt/usb/root",
+                        home + "/root",
+                        "/mnt/usb",
+                        cluster.folder.toString());
+        new Runbook("leaked-passphrase.md", examples, new RunbookMachines(cluster)).follow();
+
+        assertThat(cluster.says(0, "export")).isEqualTo(settings);
+        assertThat(cluster.says(0, "user", "list"))
+                .contains("carol")
+                .doesNotContainIgnoringCase("revoked");
+        return cluster.backup();
+    }
+
+    /** With the passphrase and the file KEYS from before a rotation. */
+    private void assertLeakOpensOnly(byte[] leaked, Path passphrase, UUID old, UUID fresh)
+            throws Exception {
+        StoreKeysFile then = StoreKeysFile.parse(leaked);
+        StoreKeysFile now = StoreKeysFile.read(cluster.launch.store("l1"), _ -> {}).orElseThrow();
+        Map<UUID, PieceHeader> headers = new HashMap<>();
+        try (StoreSet store = new StoreSet(List.of(cluster.launch.store("l1")))) {
+            store.backups(_ -> {}).forEach(header -> headers.put(header.record().piece(), header));
+        }
+        DomainKeyOpener keys = new DomainKeyOpener(then.keyring(), chars(passphrase));
+        UUID before = headers.get(old).domain();
+        UUID after = headers.get(fresh).domain();
+        assertThat(
+                        headers.get(old)
+                                .recover(
+                                        keys.recoveryKey(
+                                                        before,
+                                                        now.recoveryKey(before).orElseThrow())
+                                                .privateKey()))
+                .isNotNull();
+        assertThatThrownBy(() -> keys.recoveryKey(after, now.recoveryKey(after).orElseThrow()))
+                .isInstanceOf(WrongPassphrase.class);
+        assertThat(headers.get(fresh).keyEpoch()).isGreaterThan(headers.get(old).keyEpoch());
+
+        try (UnlockedMbr mbr =
+                UnlockedMbr.open(
+                        then.mbr(),
+                        home,
+                        chars(passphrase),
+                        InstantSource.system(),
+                        new SecureRandom())) {
+            Path context =
+                    mbr.writeOperator(
+                            cluster.folder.resolve("late"),
+                            mbr.mbr(),
+                            "late",
+                            mbr.members().enrol("operator", "late", Duration.ofDays(1), List.of()),
+                            Map.of());
+            assertThat(RecoverIT.bare(1, "key", "list", "--context", context))
+                    .contains("accepts operator late");
         }
     }
 

@@ -16,8 +16,10 @@ import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.IssuerIdentity;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -233,6 +235,42 @@ final class AccountSupport {
             }
         }
         return renewed;
+    }
+
+    /**
+     * Has a new CA certify the keys of all users whose certificates are valid.
+     *
+     * @return the subjects of the tokens, which keep their certificates
+     */
+    List<String> recertify(CertificateAuthority successor, Duration life)
+            throws CertificateException {
+        RevocationLookup revoked = RevokeSupport.known(cluster);
+        List<String> tokens = new ArrayList<>();
+        for (AccountView account : all.get()) {
+            if (account.way() == AccountView.Way.TOKEN
+                    || account.name().startsWith(UserAccount.TOKEN_PREFIX)) {
+                tokens.add(subject(account.name()));
+            } else if (isValid(account, revoked)) {
+                var _ =
+                        put(
+                                withChain(account, successor.renew(leaf(account), life)),
+                                account.chain());
+            }
+        }
+        return tokens;
+    }
+
+    private boolean isValid(AccountView account, RevocationLookup revoked) {
+        List<X509Certificate> chain = Pem.certificates(account.chain());
+        try {
+            revoked.check(chain.getFirst());
+            revoked.check(
+                    IssuerIdentity.from(chain.getLast()).subject(),
+                    chain.getLast().getNotBefore().toInstant());
+            return cluster.identity().judge(chain).subject().equals(subject(account.name()));
+        } catch (CertificateException e) {
+            return false;
+        }
     }
 
     Saved<AccountView> add(UserAccount account) {

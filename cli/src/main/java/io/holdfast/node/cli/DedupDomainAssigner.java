@@ -8,6 +8,7 @@ import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;
@@ -17,6 +18,7 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.CertifiedRights;
 import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -68,9 +70,12 @@ final class DedupDomainAssigner {
                 .toList();
     }
 
-    /** @throws CliException when there is no such key */
+    /** @throws CliException when there is no such key, or a rotation has retired it */
     Resource key(String name) {
-        List<Resource> keys = all(Resource.Type.DOMAIN_KEY);
+        List<Resource> keys =
+                all(Resource.Type.DOMAIN_KEY).stream()
+                        .filter(key -> !RetiredDomainKeys.isRetired(key))
+                        .toList();
         return keys.stream()
                 .filter(key -> key.name().equals(name))
                 .findFirst()
@@ -181,7 +186,11 @@ final class DedupDomainAssigner {
                 DedupDomainMoveFields.moved(
                         client,
                         DomainKeyResource.of(key(from)).domain(),
-                        share.move(client, agents(client), cluster.identity()));
+                        share.move(
+                                client,
+                                agents(client, RevokeSupport.known(cluster)),
+                                Optional.empty(),
+                                cluster.identity()));
         return new ApplyPlan.Change(
                 change.verb(),
                 change.kind(),
@@ -190,11 +199,9 @@ final class DedupDomainAssigner {
     }
 
     /** The keys of a client's agents, without revoked ones: their holders must not learn the new secret. */
-    private List<PublicKey> agents(Resource client) {
+    static List<PublicKey> agents(Resource client, RevocationLookup revocations) {
         Instant revoked =
-                RevokeSupport.known(cluster)
-                        .until(PeerIdentity.AGENT + "/" + client.id())
-                        .orElse(Instant.MIN);
+                revocations.until(PeerIdentity.AGENT + "/" + client.id()).orElse(Instant.MIN);
         return Stream.of(Site.values())
                 .flatMap(site -> AgentPublicKey.of(client, site).stream())
                 .filter(key -> key.since().isAfter(revoked))

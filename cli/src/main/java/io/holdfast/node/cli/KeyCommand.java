@@ -6,6 +6,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Parameters;
             KeyCommand.Check.class,
             KeyCommand.Remove.class,
             PassphraseCommand.Passwd.class,
+            KeyRotateCommand.class,
             PassphraseCommand.class
         },
         footer = {"", "Example: holdfast key list"})
@@ -43,8 +45,10 @@ final class KeyCommand {
      *
      * @param clients names of those that are sealed with it
      * @param share whether this operator can add clients to it without the passphrase
+     * @param retired whether a rotation has replaced it
      */
-    private record Shown(String name, UUID domain, List<String> clients, boolean share) {}
+    private record Shown(
+            String name, UUID domain, List<String> clients, boolean share, boolean retired) {}
 
     static List<ResourceView> all(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
@@ -79,7 +83,8 @@ final class KeyCommand {
                                     .map(ClientResource::name)
                                     .toList(),
                             DomainEnrolmentKey.load(cluster.context().identity(), domain)
-                                    .isPresent()));
+                                    .isPresent(),
+                            RetiredDomainKeys.isRetired(key.toResource())));
         }
         return shown;
     }
@@ -92,7 +97,7 @@ final class KeyCommand {
                         k.name(),
                         k.domain().toString(),
                         CliFormat.count(k.clients().size()),
-                        k.share() ? "nothing" : "the passphrase"));
+                        k.retired() ? "another key" : k.share() ? "nothing" : "the passphrase"));
         return table.toString();
     }
 
@@ -192,7 +197,7 @@ final class KeyCommand {
             Saved<ResourceView> saved = make(cluster, name, opener);
             UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
             output.saved(
-                    saved.with(new Shown(name, domain, List.of(), true)),
+                    saved.with(new Shown(name, domain, List.of(), true, false)),
                     "Key "
                             + name
                             + " is created. Give it to a client with --domain-key "

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import com.google.common.collect.Lists;
 import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.HealthView;
@@ -12,6 +13,8 @@ import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.KeyringFolder;
 import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.RetiredDomainKeys;
+import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -21,13 +24,17 @@ import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.auth.EncryptedKeyFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
 /**
  * Changes a cluster's {@link Keyring}. Each change is one log entry, so an interrupted command leaves either the old passphrases or the
@@ -35,13 +42,14 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class KeyringEditor {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final int BATCH = 100;
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     private final ClusterClient cluster;
     private final char[] passphrase;
     private final SecureRandom random = new SecureRandom();
-    private final DomainKeyOpener opener;
-    private final CertificateAuthority members;
+    private DomainKeyOpener opener;
+    private CertificateAuthority members;
     private final Keyring.Author author;
     private List<ResourceView> keys;
     private Keyring.Unlocked keyring;
@@ -108,6 +116,85 @@ final class KeyringEditor {
         return keyring;
     }
 
+    /** The member CA in that keyring. */
+    CertificateAuthority members() {
+        return members;
+    }
+
+    /** The cluster's domain keys, after this editor's writes. */
+    List<ResourceView> keys() {
+        return keys;
+    }
+
+    UnlockedDomainKeys open(DomainKeyResource key) throws IOException {
+        return KeyCommand.open(key, opener);
+    }
+
+    /** Writes a keyring with a new master secret, this one passphrase, and this member CA. */
+    Saved<?> rotate(char[] next, CertificateAuthority successor) throws IOException {
+        convert();
+        Optional<KeyPair> clusterKey =
+                OperatorKeyringFiles.clusterKey(cluster.context().clusterDir(), members);
+        members = successor;
+        keyring =
+                keyring.rotated(
+                        next,
+                        EncryptedKeyFile.sealer(members.credentials().key(), random),
+                        author,
+                        random);
+        opener = DomainKeyOpener.of(keyring);
+        Saved<?> saved = writeKeyring();
+        if (clusterKey.isPresent()) {
+            OperatorKeyringFiles.rekeyMbr(cluster.context(), clusterKey.get());
+        }
+        return saved;
+    }
+
+    /** The keys in use that a master secret from before a rotation opens. */
+    private List<ResourceView> keysToReplace() throws IOException {
+        List<ResourceView> found = new ArrayList<>();
+        for (ResourceView view : keys) {
+            if (keyring.keyring().secrets().size() > 1
+                    && !RetiredDomainKeys.isRetired(view.toResource())
+                    && !KeyringSlots.isUnderCurrentSecret(key(view), keyring)) {
+                found.add(view);
+            }
+        }
+        return found;
+    }
+
+    boolean hasKeysToReplace() throws IOException {
+        return !keysToReplace().isEmpty();
+    }
+
+    /** Gives each of them a new dedup domain, after a retired copy has taken the old one. @return the last write */
+    Optional<Saved<?>> replaceKeys() throws IOException {
+        Optional<Saved<?>> saved = Optional.empty();
+        Set<String> names = keys.stream().map(ResourceView::name).collect(Collectors.toSet());
+        for (List<ResourceView> batch : Lists.partition(keysToReplace(), BATCH)) {
+            List<ResourceView> writes = new ArrayList<>();
+            for (ResourceView view : batch) {
+                String retired = RetiredDomainKeys.name(key(view));
+                if (!names.contains(retired)) {
+                    Resource copy =
+                            KeyringSlots.signed(KeyringSlots.copy(key(view), retired), members)
+                                    .toResource(JobCommandSupport.newId());
+                    writes.add(ResourceView.of(RetiredDomainKeys.retired(copy, view.id()), 0));
+                }
+                DomainKeyResource fresh =
+                        UnlockedDomainKeys.create(view.name(), UUID.randomUUID(), keyring, random);
+                writes.add(
+                        signed(
+                                view,
+                                view.id().equals(holder().id())
+                                        ? KeyringSlots.with(fresh, keyring.keyring())
+                                        : fresh));
+            }
+            saved = Optional.of(write(writes));
+        }
+        return saved;
+    }
+
     /** The next revision, with a passphrase added or replaced. */
     Keyring.Unlocked with(String name, char[] next) {
         requireNew(next);
@@ -120,7 +207,7 @@ final class KeyringEditor {
     }
 
     /** With one passphrase under two names, removing either would withdraw nothing. */
-    private void requireNew(char[] next) {
+    void requireNew(char[] next) {
         String name;
         try {
             name = keyring.keyring().unlock(next).name();
@@ -137,7 +224,12 @@ final class KeyringEditor {
     Saved<?> save(Keyring.Unlocked next) throws IOException {
         convert();
         keyring = next;
-        return write(List.of(signed(holder(), KeyringSlots.with(key(holder()), next.keyring()))));
+        return writeKeyring();
+    }
+
+    private Saved<?> writeKeyring() throws IOException {
+        return write(
+                List.of(signed(holder(), KeyringSlots.with(key(holder()), keyring.keyring()))));
     }
 
     /**
@@ -149,8 +241,7 @@ final class KeyringEditor {
         for (ResourceView view : keys) {
             DomainKeyResource key = key(view);
             if (!KeyringSlots.isUnderMasterSecret(key)) {
-                DomainKeyResource resealed =
-                        KeyCommand.open(key, opener).resealed(key, keyring, random);
+                DomainKeyResource resealed = open(key).resealed(key, keyring, random);
                 if (view.equals(holder())) {
                     converted.addFirst(
                             signed(view, KeyringSlots.with(resealed, keyring.keyring())));

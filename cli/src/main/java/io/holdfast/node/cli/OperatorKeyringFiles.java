@@ -3,12 +3,14 @@ package io.holdfast.node.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.chunk.Keyring;
+import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.KeyringFolder;
 import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.MbrRecoveryKeys;
@@ -26,6 +28,7 @@ import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -33,6 +36,9 @@ import java.util.function.Consumer;
 
 /** Keeps the passphrase-protected files of an administrator's folder up to date: {@code ca}, and {@code init}'s MBR and root CA. */
 final class OperatorKeyringFiles {
+    private static final String MBR = "mbr.json";
+    private static final String SEALED = "key.sealed";
+
     private OperatorKeyringFiles() {}
 
     /** Fetches the keyring if the leader has another one than the folder. A failure is only reported. */
@@ -88,7 +94,7 @@ final class OperatorKeyringFiles {
     }
 
     private static Path rootKey(Path home) {
-        return ClusterFolderLayout.rootAuthority(home).resolve("key.sealed");
+        return ClusterFolderLayout.rootAuthority(home).resolve(SEALED);
     }
 
     private static Optional<Keyring> keyringIn(Path file) throws IOException {
@@ -105,19 +111,70 @@ final class OperatorKeyringFiles {
     }
 
     private static void reviseMbr(Path home, DomainKeyResource holder) throws IOException {
-        Path file = home.resolve("mbr.json");
-        if (!Files.isRegularFile(file)) {
-            return;
-        }
-        String text = TextFiles.decode(Files.readAllBytes(file));
-        Optional<MbrRecoveryKeys> keys = MbrRecoveryKeys.in(text);
-        Optional<MbrRecoveryKeys> next = keys.flatMap(old -> old.revised(holder));
+        Optional<MbrRecoveryKeys> next = mbrKeys(home).flatMap(old -> old.revised(holder));
         if (next.isPresent()) {
-            String revised =
-                    text.replace(
-                            MbrFormat.keysLine(keys.orElseThrow().toJson()),
-                            MbrFormat.keysLine(next.get().toJson()));
-            DurableFile.writePrivate(file, revised.getBytes(UTF_8));
+            writeMbrKeys(home, next.get());
+        }
+    }
+
+    private static Optional<MbrRecoveryKeys> mbrKeys(Path home) throws IOException {
+        Path file = home.resolve(MBR);
+        return Files.isRegularFile(file)
+                ? MbrRecoveryKeys.in(TextFiles.decode(Files.readAllBytes(file)))
+                : Optional.empty();
+    }
+
+    private static void writeMbrKeys(Path home, MbrRecoveryKeys next) throws IOException {
+        Path file = home.resolve(MBR);
+        String text = TextFiles.decode(Files.readAllBytes(file));
+        String line = MbrFormat.keysLine(MbrRecoveryKeys.in(text).orElseThrow().toJson());
+        DurableFile.writePrivate(
+                file, text.replace(line, MbrFormat.keysLine(next.toJson())).getBytes(UTF_8));
+    }
+
+    /** The cluster key in the folder's MBR; empty when there is none for this CA. */
+    static Optional<KeyPair> clusterKey(Path home, CertificateAuthority members)
+            throws IOException {
+        Optional<MbrRecoveryKeys> keys = mbrKeys(home);
+        try {
+            return keys.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(keys.get().open(members.credentials().key(), members.cluster()));
+        } catch (WrongKey e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Gives the folder's MBR the CA that the folder has now. */
+    static void rekeyMbr(OperatorContext context, KeyPair clusterKey) throws IOException {
+        Path home = context.clusterDir();
+        writeMbrKeys(
+                home,
+                MbrRecoveryKeys.of(
+                        EscrowedFiles.issuer(home),
+                        context.cluster(),
+                        clusterKey,
+                        new SecureRandom()));
+    }
+
+    /** Puts a root CA under the keyring's current master secret. A failure is only reported: its disk may be read-only. */
+    static void resealRoot(
+            Path folder,
+            CertificateAuthority root,
+            Keyring.Unlocked keyring,
+            Consumer<String> notes) {
+        try {
+            DurableFile.writePrivate(
+                    folder.resolve(SEALED),
+                    EncryptedKeyFile.of(root.credentials().key(), keyring, new SecureRandom())
+                            .getBytes(UTF_8));
+        } catch (IOException e) {
+            notes.accept(
+                    "The root CA in "
+                            + folder
+                            + " keeps its earlier passphrase: "
+                            + ErrorText.of(e)
+                            + ".");
         }
     }
 

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -108,19 +109,45 @@ public final class ClientKeys {
     }
 
     /**
+     * The own secrets, and one more for each salt. Whoever lacks the salt, or the secret before, cannot make it.
+     */
+    private SortedMap<Integer, byte[]> advanced(List<byte[]> salts) {
+        TreeMap<Integer, byte[]> next = new TreeMap<>(own);
+        for (byte[] salt : salts) {
+            Mac mac = mac(next.lastEntry().getValue());
+            mac.update(
+                    "holdfast next client secret"
+                            .getBytes(java.nio.charset.StandardCharsets.US_ASCII));
+            next.put(next.lastKey() + 1, mac.doFinal(salt));
+        }
+        return next;
+    }
+
+    /**
      * The same client in another dedup domain. Its own secrets stay, so they still open its older pieces.
      *
      * @param recoveryKey public half of that domain's recovery key
      */
     public ClientKeys movedTo(
             UUID newDomain, byte[] domainSecret, PublicKey recoveryKey, SecureRandom random) {
+        return movedTo(newDomain, domainSecret, recoveryKey, List.of(), random);
+    }
+
+    /** The same, with one new own secret for each salt. */
+    public ClientKeys movedTo(
+            UUID newDomain,
+            byte[] domainSecret,
+            PublicKey recoveryKey,
+            List<byte[]> salts,
+            SecureRandom random) {
         requireSecret(domainSecret.length);
+        SortedMap<Integer, byte[]> next = advanced(salts);
         return new ClientKeys(
                 newDomain,
                 client,
                 domainSecret.clone(),
-                own,
-                recoverySlot(client, ownSecret(epoch()), recoveryKey, random));
+                next,
+                recoverySlot(client, next.lastEntry().getValue(), recoveryKey, random));
     }
 
     /**

@@ -39,7 +39,7 @@ import javax.crypto.spec.SecretKeySpec;
  * 6       1      content: 1 domain secret, 2 client secret, 3 content key of a piece's root,
  *                4 recovery key (u8 n, n bytes X.509 public key, PKCS #8 private key),
  *                5 the cluster's private key (PKCS #8), 6 master secret,
- *                70 secret of an alert, 85 of single sign-on
+ *                7 salt of a client's next secret, 70 secret of an alert, 85 of single sign-on
  * 7       1      reserved, 0
  * 8       32     subject: the domain's or client's UUID and 16 zeros; the id of the PIECE frame
  *                a P-256 key:
@@ -102,7 +102,9 @@ public final class KeySlot {
         /** The private key that signs the MBR. */
         CLUSTER_KEY(5),
         /** What the passphrases of a {@link Keyring} open. */
-        MASTER_SECRET(6);
+        MASTER_SECRET(6),
+        /** What makes a client's next secret from its present one. */
+        SECRET_SALT(7);
 
         private final byte code;
 
@@ -259,6 +261,7 @@ public final class KeySlot {
             case ALERT_SECRET -> "secret of an alert";
             case ROOT_KEY -> "key of a data piece";
             case RECOVERY_KEY -> "recovery key";
+            case SECRET_SALT -> "salt of a client's next secret";
             case MASTER_SECRET -> "master secret";
             case CLUSTER_KEY -> "cluster's key";
         };

@@ -37,6 +37,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +60,7 @@ public final class FileNameIndex implements AutoCloseable {
     private static final Duration STOP = Duration.ofSeconds(2);
 
     private final Path file;
-    private final ClientKeys keys;
+    private final Supplier<ClientKeys> keys;
     private final InstantSource clock;
     private final Semaphore searches = new Semaphore(2, true);
     private final Map<ChunkId, Failure> failures = new ConcurrentHashMap<>();
@@ -102,7 +103,7 @@ public final class FileNameIndex implements AutoCloseable {
     }
 
     /** An index in {@code file}, whose folder must exist. Nothing is read or written before the first order. */
-    public FileNameIndex(Path file, ClientKeys keys, InstantSource clock) {
+    public FileNameIndex(Path file, Supplier<ClientKeys> keys, InstantSource clock) {
         this.file = file;
         this.keys = keys;
         this.clock = clock;
@@ -230,7 +231,10 @@ public final class FileNameIndex implements AutoCloseable {
                 readers.put(
                         piece,
                         PieceReader.open(
-                                ahead, header -> header.open(keys), piece, this::requireOpen));
+                                ahead,
+                                header -> header.open(keys.get()),
+                                piece,
+                                this::requireOpen));
             }
             rewrite(now, readers, ahead);
         } finally {
@@ -245,7 +249,8 @@ public final class FileNameIndex implements AutoCloseable {
         Path next = file.resolveSibling(file.getFileName() + ".tmp");
         try {
             try (OutputStream sealed = Files.newOutputStream(next);
-                    OutputStream plain = SealedStream.seal(sealed, keys, new SecureRandom())) {
+                    OutputStream plain =
+                            SealedStream.seal(sealed, keys.get(), new SecureRandom())) {
                 var _ =
                         read(old -> {
                             IndexMerge.run(
@@ -312,7 +317,7 @@ public final class FileNameIndex implements AutoCloseable {
             return reading.from(InputStream.nullInputStream());
         }
         try (sealed) {
-            return reading.from(SealedStream.open(sealed, keys));
+            return reading.from(SealedStream.open(sealed, keys.get()));
         }
     }
 

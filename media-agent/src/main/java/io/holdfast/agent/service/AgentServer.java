@@ -221,7 +221,7 @@ public final class AgentServer implements AgentMain.Program {
                     new RehearsalService(
                             new RehearsalService.Options(
                                     identity,
-                                    keys.get(),
+                                    keys,
                                     (endpoint, id) ->
                                             channels.channel(endpoint, PeerIdentity.REHEARSAL, id),
                                     config.dataDir().resolve("rehearsal"),

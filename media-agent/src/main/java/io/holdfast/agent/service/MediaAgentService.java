@@ -176,7 +176,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         this.methods = new MethodRegistry(new VolumeMethod(files, files, home), more);
         this.names =
                 new FileNameIndex(
-                        options.dataDir().resolve("names"), options.keys().get(), options.clock());
+                        options.dataDir().resolve("names"), options.keys(), options.clock());
         this.book = JobStateStore.open(options.dataDir().resolve("jobs"));
         MethodHost host =
                 new MethodHost(

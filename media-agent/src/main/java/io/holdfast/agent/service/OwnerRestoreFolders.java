@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,7 +60,7 @@ final class OwnerRestoreFolders {
     private final HookRunner hooks;
     private final DumpLoadCheck dumps;
     private final ChildProcessJobRunner children;
-    private final ClientKeys keys;
+    private final Supplier<ClientKeys> keys;
     private final InstantSource clock;
 
     /** One at a time: each reckons with the room that it has found. */
@@ -124,7 +125,7 @@ final class OwnerRestoreFolders {
         this.notes = options.dataDir().resolve("copies");
         this.hooks =
                 new HookRunner(options.dataDir().resolve("hooks"), "agent", "owner's test program");
-        this.keys = options.keys().get();
+        this.keys = options.keys();
         this.clock = options.clock();
     }
 
@@ -232,10 +233,10 @@ final class OwnerRestoreFolders {
             monitor.phase("compare");
             int before = monitor.errors();
             if (restore.order().hasGrant()) {
-                children.compare(keys, restore, target, storage, monitor);
+                children.compare(keys.get(), restore, target, storage, monitor);
             } else {
                 RestoreVerifier.logDifferences(
-                        keys, restore.key(), restore.header(), target, storage, monitor);
+                        keys.get(), restore.key(), restore.header(), target, storage, monitor);
             }
             if (monitor.errors() > before) {
                 return outcome.setState(Outcome.State.FAILED)

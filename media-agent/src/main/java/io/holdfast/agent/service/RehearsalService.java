@@ -49,6 +49,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -82,7 +83,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
      */
     public record Options(
             PeerIdentity identity,
-            ClientKeys keys,
+            Supplier<ClientKeys> keys,
             BiFunction<Endpoint, String, Channel> storage,
             Path folder,
             int workers) {}
@@ -254,7 +255,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                             options.storage().apply(input.endpoint(), storageId),
                             () -> WireCodec.rehearsal(options.identity().cluster(), epoch),
                             StorageClient.Options.DEFAULT);
-            ClientKeys keys = options.keys();
+            ClientKeys keys = options.keys().get();
             try (RemoteStorage storage =
                     RemoteStorage.open(
                             client, id, order.getInput(), Purpose.RESTORE, order.getTicket())) {

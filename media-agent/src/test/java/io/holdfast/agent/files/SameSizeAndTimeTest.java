@@ -129,7 +129,8 @@ class SameSizeAndTimeTest {
                                 .setPieces(order.getPieces())
                                 .build()
                                 .toByteString());
-        try (FileNameIndex index = new FileNameIndex(dir.resolve("names"), jobs.keys, jobs.clock)) {
+        try (FileNameIndex index =
+                new FileNameIndex(dir.resolve("names"), () -> jobs.keys, jobs.clock)) {
             assertThat(index.find(order.build(), _ -> jobs.storage).paths())
                     .filteredOn(
                             path -> path.getAllVersions() == 2 && !path.getVersions(0).getFolder())

@@ -62,7 +62,7 @@ class FileNameIndexTest {
     @BeforeEach
     void open(@TempDir Path folder) {
         file = folder.resolve("names");
-        index = new FileNameIndex(file, keys, () -> now);
+        index = new FileNameIndex(file, () -> keys, () -> now);
         storage.beforeRead = reads::incrementAndGet;
     }
 

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,14 +42,93 @@ class AgentKeyringTest {
 
     private DomainMove move(
             UUID whose, int number, UUID domain, TlsMaterial recipient, TlsMaterial signer) {
+        Optional<DomainMove> previous =
+                number == 1
+                        ? Optional.empty()
+                        : Optional.of(move(whose, number - 1, domain, recipient, signer));
         return DomainMoveOrderCrypto.make(
                 whose,
-                number,
+                previous,
                 domain,
                 secret,
                 recovery.publicKey(),
                 List.of(recipient.chain().getFirst().getPublicKey()),
+                Optional.empty(),
                 signer);
+    }
+
+    private DomainMove after(
+            Optional<DomainMove> previous,
+            TlsMaterial recipient,
+            Optional<DomainMoveOrderCrypto.NewSecret> next) {
+        return DomainMoveOrderCrypto.make(
+                client,
+                previous,
+                UUID.randomUUID(),
+                secret,
+                recovery.publicKey(),
+                List.of(recipient.chain().getFirst().getPublicKey()),
+                next,
+                administrator);
+    }
+
+    private byte[] ownSecret(ClientKeys of) throws Exception {
+        return KeySlot.open(
+                of.recoverySlot(),
+                recovery.privateKey(),
+                KeySlot.Content.CLIENT_SECRET,
+                KeySlot.subject(client));
+    }
+
+    @Test
+    void anAgentThatMissedRotationsGetsTheirSecretsWithALaterMove() throws Exception {
+        byte[] second = ClientKeys.newSecret(new SecureRandom());
+        byte[] third = ClientKeys.newSecret(new SecureRandom());
+        ClientKeys before = keys.get();
+        DomainMove one =
+                after(
+                        Optional.empty(),
+                        agent,
+                        Optional.of(new DomainMoveOrderCrypto.NewSecret(2, second)));
+        DomainMove two =
+                after(
+                        Optional.of(one),
+                        agent,
+                        Optional.of(new DomainMoveOrderCrypto.NewSecret(3, third)));
+
+        keys.follow(after(Optional.of(two), agent, Optional.empty()), agent);
+
+        assertThat(keys.get().epoch()).isEqualTo(3);
+        assertThat(ownSecret(keys.get()))
+                .isEqualTo(
+                        ownSecret(
+                                before.movedTo(
+                                        PAYROLL,
+                                        secret,
+                                        recovery.publicKey(),
+                                        List.of(second, third),
+                                        new SecureRandom())))
+                .isNotEqualTo(
+                        ownSecret(
+                                before.movedTo(
+                                        PAYROLL,
+                                        secret,
+                                        recovery.publicKey(),
+                                        List.of(),
+                                        new SecureRandom())));
+    }
+
+    @Test
+    void anAgentThatJoinedWithALeakedSecretFollowsNoLaterMove() {
+        DomainMove rotation =
+                after(
+                        Optional.empty(),
+                        pki.member("agent", client.toString()),
+                        Optional.of(new DomainMoveOrderCrypto.NewSecret(2, secret)));
+
+        assertThatThrownBy(() ->
+                        keys.follow(after(Optional.of(rotation), agent, Optional.empty()), agent))
+                .hasMessageContaining("from before the keys were rotated");
     }
 
     @Test

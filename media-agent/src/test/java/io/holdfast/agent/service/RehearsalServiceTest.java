@@ -103,7 +103,7 @@ class RehearsalServiceTest {
                                 new RehearsalService(
                                         new RehearsalService.Options(
                                                 fixture.agentTls.identity(),
-                                                fixture.keys,
+                                                () -> fixture.keys,
                                                 (at, id) -> fromAgent.channel(at, "rehearsal", id),
                                                 dir.resolve("cluster/agent/rehearsal"),
                                                 2)),
@@ -346,7 +346,7 @@ class RehearsalServiceTest {
                 new RehearsalService(
                         new RehearsalService.Options(
                                 fixture.agentTls.identity(),
-                                fixture.keys,
+                                () -> fixture.keys,
                                 (_, _) -> {
                                     throw new AssertionError();
                                 },

@@ -15,6 +15,7 @@ import io.holdfast.transport.wire.WireCodec;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -30,24 +31,34 @@ public final class DomainMoveOrderCrypto {
 
     private DomainMoveOrderCrypto() {}
 
+    /** A new own secret for the client: its key epoch, and the salt for {@link ClientKeys#movedTo}. */
+    @SuppressWarnings("ArrayRecordComponent")
+    public record NewSecret(int epoch, byte[] salt) {}
+
     /**
      * Makes a move.
      *
-     * @param number counts the client's moves, from 1
+     * @param previous the client's last move. Its salts are kept, for an agent that has missed it
      * @param agents the keys in the certificates of the client's agents
      */
     public static DomainMove make(
             UUID client,
-            int number,
+            Optional<DomainMove> previous,
             UUID domain,
             byte[] domainSecret,
             PublicKey recoveryKey,
             List<PublicKey> agents,
+            Optional<NewSecret> secret,
             TlsMaterial administrator) {
+        DomainMoveTerms before =
+                previous.map(DomainMoveOrderCrypto::terms)
+                        .orElse(DomainMoveTerms.getDefaultInstance());
         DomainMoveTerms.Builder terms =
                 DomainMoveTerms.newBuilder()
                         .setClient(WireCodec.bytes(client))
-                        .setNumber(number)
+                        .setNumber(before.getNumber() + 1)
+                        .setLeastKeyEpoch(
+                                secret.map(NewSecret::epoch).orElse(before.getLeastKeyEpoch()))
                         .setDomain(WireCodec.bytes(domain))
                         .setRecoveryKey(ByteString.copyFrom(recoveryKey.getEncoded()));
         for (PublicKey agent : agents) {
@@ -58,9 +69,21 @@ public final class DomainMoveOrderCrypto {
                             KeySlot.subject(domain),
                             domainSecret,
                             new SecureRandom());
-            terms.addRecipientsBuilder()
-                    .setKey(ByteString.copyFrom(agent.getEncoded()))
-                    .setSlot(ByteString.copyFrom(slot));
+            DomainMoveTerms.Recipient.Builder recipient =
+                    terms.addRecipientsBuilder()
+                            .setKey(ByteString.copyFrom(agent.getEncoded()))
+                            .setSlot(ByteString.copyFrom(slot));
+            recipient(before, agent).ifPresent(was -> recipient.putAllSalts(was.getSaltsMap()));
+            secret.ifPresent(next ->
+                    recipient.putSalts(
+                            next.epoch(),
+                            ByteString.copyFrom(
+                                    KeySlot.sealFor(
+                                            agent,
+                                            KeySlot.Content.SECRET_SALT,
+                                            KeySlot.subject(client),
+                                            next.salt(),
+                                            new SecureRandom()))));
         }
         ByteString bytes = terms.build().toByteString();
         SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, administrator);
@@ -83,10 +106,14 @@ public final class DomainMoveOrderCrypto {
 
     /** The sealed secret for the agent with this key; empty when that agent was enrolled after the move. */
     public static Optional<ByteString> slotFor(DomainMove move, PublicKey agent) {
+        return recipient(terms(move), agent).map(DomainMoveTerms.Recipient::getSlot);
+    }
+
+    private static Optional<DomainMoveTerms.Recipient> recipient(
+            DomainMoveTerms terms, PublicKey agent) {
         ByteString key = ByteString.copyFrom(agent.getEncoded());
-        return terms(move).getRecipientsList().stream()
+        return terms.getRecipientsList().stream()
                 .filter(recipient -> recipient.getKey().equals(key))
-                .map(DomainMoveTerms.Recipient::getSlot)
                 .findFirst();
     }
 
@@ -103,18 +130,31 @@ public final class DomainMoveOrderCrypto {
         if (!terms.getClient().equals(WireCodec.bytes(keys.client()))) {
             throw new GeneralSecurityException("the move is another client's");
         }
-        ByteString slot =
-                slotFor(move, agent.chain().getFirst().getPublicKey())
+        DomainMoveTerms.Recipient own =
+                recipient(terms, agent.chain().getFirst().getPublicKey())
                         .orElseThrow(() ->
                                 new GeneralSecurityException(
                                         "it joined after the move, with an older join command"));
         UUID domain = WireCodec.uuid(terms.getDomain(), "dedup domain");
         PublicKey recoveryKey = DerValidator.publicKey("EC", terms.getRecoveryKey().toByteArray());
+        List<byte[]> salts = new ArrayList<>();
         byte[] secret;
         try {
+            for (int epoch = keys.epoch() + 1; epoch <= terms.getLeastKeyEpoch(); epoch++) {
+                if (!own.containsSalts(epoch)) {
+                    throw new GeneralSecurityException(
+                            "it has the client's secret from before the keys were rotated");
+                }
+                salts.add(
+                        KeySlot.open(
+                                own.getSaltsOrThrow(epoch).toByteArray(),
+                                agent.key(),
+                                KeySlot.Content.SECRET_SALT,
+                                KeySlot.subject(keys.client())));
+            }
             secret =
                     KeySlot.open(
-                            slot.toByteArray(),
+                            own.getSlot().toByteArray(),
                             agent.key(),
                             KeySlot.Content.DOMAIN_SECRET,
                             KeySlot.subject(domain));
@@ -122,7 +162,7 @@ public final class DomainMoveOrderCrypto {
             throw new GeneralSecurityException(e.getMessage(), e);
         }
         try {
-            return keys.movedTo(domain, secret, recoveryKey, new SecureRandom());
+            return keys.movedTo(domain, secret, recoveryKey, salts, new SecureRandom());
         } finally {
             Arrays.fill(secret, (byte) 0);
         }

@@ -1,7 +1,6 @@
 package io.holdfast.node.init;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.orders.DomainMoveOrderCrypto;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
@@ -36,12 +35,6 @@ public final class DedupDomainMoveFields {
         }
     }
 
-    /** The number of the client's next move. */
-    public static int nextNumber(Resource client) {
-        return move(client).map(move -> DomainMoveOrderCrypto.terms(move).getNumber()).orElse(0)
-                + 1;
-    }
-
     /** The domains that the client has left, as the texts of their UUIDs. */
     public static List<String> former(Resource client) {
         return Stream.of(client.optional().getOrDefault(FORMER, "").split(" "))
@@ -56,11 +49,19 @@ public final class DedupDomainMoveFields {
 
     /** The resource with one more move, out of the domain {@code from}. */
     public static Resource moved(Resource client, UUID from, DomainMove move) {
+        return with(left(client, List.of(from)), move);
+    }
+
+    /** The resource with these among its former domains. */
+    static Resource left(Resource client, List<UUID> domains) {
         String former =
-                Stream.concat(former(client).stream(), Stream.of(from.toString()))
+                Stream.concat(former(client).stream(), domains.stream().map(UUID::toString))
                         .distinct()
                         .collect(Collectors.joining(" "));
-        return client.withOptional(FORMER, former)
-                .withOptional(MOVE, Base64.getEncoder().encodeToString(move.toByteArray()));
+        return client.withOptional(FORMER, former);
+    }
+
+    static Resource with(Resource client, DomainMove move) {
+        return client.withOptional(MOVE, Base64.getEncoder().encodeToString(move.toByteArray()));
     }
 }

@@ -89,14 +89,19 @@ public final class DomainEnrolmentKey {
     }
 
     /** The order that moves a client's agents, which have these keys, into this domain. */
-    public DomainMove move(Resource client, List<PublicKey> agents, TlsMaterial administrator) {
+    public DomainMove move(
+            Resource client,
+            List<PublicKey> agents,
+            Optional<DomainMoveOrderCrypto.NewSecret> newSecret,
+            TlsMaterial administrator) {
         return DomainMoveOrderCrypto.make(
                 client.id(),
-                DedupDomainMoveFields.nextNumber(client),
+                DedupDomainMoveFields.move(client),
                 domain,
                 secret,
                 recoveryKey,
                 agents,
+                newSecret,
                 administrator);
     }
 }

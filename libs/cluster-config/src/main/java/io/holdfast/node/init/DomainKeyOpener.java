@@ -27,6 +27,13 @@ public final class DomainKeyOpener {
         this.passphrase = passphrase;
     }
 
+    /** For keys that are all under this keyring. */
+    public static DomainKeyOpener of(Keyring.Unlocked keyring) {
+        DomainKeyOpener opener = new DomainKeyOpener(Optional.of(keyring.keyring()), new char[0]);
+        opener.unlocked = keyring;
+        return opener;
+    }
+
     /** For a cluster that has these keys. */
     public static DomainKeyOpener of(Collection<DomainKeyResource> all, char[] passphrase) {
         return new DomainKeyOpener(KeyringSlots.keyring(all), passphrase);

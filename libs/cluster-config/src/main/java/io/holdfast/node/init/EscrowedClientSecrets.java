@@ -37,6 +37,24 @@ public final class EscrowedClientSecrets {
                         field, Base64.getEncoder().encodeToString(keys.recoverySlot()));
     }
 
+    /** Whether one of a client's secrets was recorded for this recovery key. */
+    static boolean isSealedFor(Resource client, RecoveryKey key) {
+        for (String slot : fields(client).values()) {
+            try {
+                var _ =
+                        KeySlot.open(
+                                Base64.getDecoder().decode(slot),
+                                key.privateKey(),
+                                KeySlot.Content.CLIENT_SECRET,
+                                KeySlot.subject(client.id()));
+                return true;
+            } catch (WrongKey e) {
+                // It was made in another domain.
+            }
+        }
+        return false;
+    }
+
     /**
      * A client's keys. What it has backed up before stays readable.
      *

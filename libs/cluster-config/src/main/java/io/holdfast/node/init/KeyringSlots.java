@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.chunk.KeySlot;
 import io.holdfast.chunk.Keyring;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -11,6 +13,7 @@ import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.IssuerIdentity;
 import io.holdfast.transport.tls.RevocationLookup;
+import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
@@ -59,6 +62,26 @@ public final class KeyringSlots {
     public static boolean isUnderMasterSecret(DomainKeyResource key) {
         byte[] slot = key.slots().get(UnlockedDomainKeys.RECOVERY);
         return slot != null && KeySlot.isUnderMasterSecret(slot);
+    }
+
+    /** Whether a key's recovery key is under the keyring's current master secret, and not one from before a rotation. */
+    public static boolean isUnderCurrentSecret(DomainKeyResource key, Keyring.Unlocked keyring)
+            throws IOException {
+        try {
+            var _ =
+                    RecoveryKey.open(
+                            key.domain(), UnlockedDomainKeys.recoverySlot(key), keyring.secret());
+            return true;
+        } catch (WrongPassphrase e) {
+            return false;
+        }
+    }
+
+    /** A key's own slots under another name. It must be signed afterwards. */
+    public static DomainKeyResource copy(DomainKeyResource key, String name) {
+        SortedMap<String, byte[]> slots = new TreeMap<>(key.slots());
+        slots.remove(KEYRING);
+        return new DomainKeyResource(name, key.domain(), key.keyEpoch(), slots);
     }
 
     /** The key, signed by the member CA. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.WrongKey;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -9,6 +10,7 @@ import io.holdfast.transport.auth.EncryptedKeyFile;
 import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.Pem;
 import java.security.KeyPair;
+import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.util.Base64;
@@ -77,6 +79,18 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
                 ? Optional.of(
                         new MbrRecoveryKeys(new EscrowedFiles(files), clusterPublicKey, clusterKey))
                 : Optional.empty();
+    }
+
+    /** Opens the cluster's key with the issuer's. */
+    public KeyPair open(PrivateKey issuerKey, UUID cluster) throws WrongKey {
+        byte[] pkcs8 =
+                KeySlot.open(
+                        Base64.getDecoder().decode(clusterKey),
+                        issuerKey,
+                        KeySlot.Content.CLUSTER_KEY,
+                        KeySlot.subject(cluster));
+        return new KeyPair(
+                clusterPublicKey, EcKeys.privateKey(Base64.getEncoder().encodeToString(pkcs8)));
     }
 
     /** As the file has them. */

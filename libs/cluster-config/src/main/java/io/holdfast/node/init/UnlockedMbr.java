@@ -1,6 +1,5 @@
 package io.holdfast.node.init;
 
-import io.holdfast.chunk.KeySlot;
 import io.holdfast.chunk.LegacyFormatMessage;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
@@ -10,7 +9,6 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.LegacyIdentityDetector;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -25,7 +23,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -112,15 +109,7 @@ public final class UnlockedMbr implements AutoCloseable {
             CertificateAuthority members =
                     CertificateAuthority.open(
                             ClusterFolderLayout.members(sealed), passphrase, clock, random);
-            PrivateKey key =
-                    EcKeys.privateKey(
-                            Base64.getEncoder()
-                                    .encodeToString(
-                                            KeySlot.open(
-                                                    Base64.getDecoder().decode(keys.clusterKey()),
-                                                    members.credentials().key(),
-                                                    KeySlot.Content.CLUSTER_KEY,
-                                                    KeySlot.subject(cluster))));
+            PrivateKey key = keys.open(members.credentials().key(), cluster).getPrivate();
             Mbr mbr = MbrFormat.parse(text, keys.clusterPublicKey());
             var _ = MbrFormat.parse(MbrFormat.print(mbr, key), keys.clusterPublicKey()); // one pair
             if (!members.cluster().equals(cluster)) {

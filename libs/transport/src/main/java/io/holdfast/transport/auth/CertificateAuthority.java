@@ -300,13 +300,31 @@ public final class CertificateAuthority {
      */
     public List<X509Certificate> renewForNode(List<X509Certificate> shown, Duration validity)
             throws CertificateException {
+        return renewForNode(shown, validity, issuer());
+    }
+
+    /**
+     * As {@link #renewForNode}, for what another issuer of members under this root has certified. The caller checks that it is not
+     * revoked.
+     */
+    public List<X509Certificate> takeOverForNode(List<X509Certificate> shown, Duration validity)
+            throws CertificateException {
+        if (!isSigned(shown.getLast(), root)) {
+            throw new CertificateException("its issuer is not of this cluster");
+        }
+        return renewForNode(shown, validity, shown.getLast());
+    }
+
+    private List<X509Certificate> renewForNode(
+            List<X509Certificate> shown, Duration validity, X509Certificate members)
+            throws CertificateException {
         X509Certificate old = shown.getFirst();
         String subject =
                 old.getBasicConstraints() >= 0
                         ? IssuerIdentity.from(old).subject()
                         : PeerIdentity.from(old).subject();
-        boolean ours = isSigned(old, issuer());
-        if (!ours && shown.size() > 1 && isSigned(shown.get(1), issuer())) {
+        boolean ours = isSigned(old, members);
+        if (!ours && shown.size() > 1 && isSigned(shown.get(1), members)) {
             X509Certificate above = shown.get(1);
             IssuerIdentity deputy = IssuerIdentity.from(above);
             ours =

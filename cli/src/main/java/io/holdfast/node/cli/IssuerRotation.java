@@ -1,0 +1,190 @@
+package io.holdfast.node.cli;
+
+import com.google.common.collect.Lists;
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.IssuerIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationLookup;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Replaces the member CA: a successor under the same root certifies the keys that nodes and users have, and then the former CA is
+ * revoked. Until that last step both are valid, so this can stop anywhere. The CAs are named {@code members}, {@code members-2},
+ * and so on.
+ */
+final class IssuerRotation {
+    private static final String FIRST = "members";
+
+    /** So many fit into one revocation. */
+    private static final int SUBJECTS = 100;
+
+    private final ClusterClient cluster;
+
+    IssuerRotation(ClusterClient cluster) {
+        this.cluster = cluster;
+    }
+
+    /** The CA that follows the current one. It ends with the root. */
+    static CertificateAuthority successor(CertificateAuthority root, CertificateAuthority current) {
+        return root.createIssuing(
+                name(number(current) + 1),
+                Duration.between(now(), root.root().getNotAfter().toInstant()));
+    }
+
+    private static String name(int number) {
+        return number == 1 ? FIRST : FIRST + "-" + number;
+    }
+
+    private static int number(CertificateAuthority members) {
+        try {
+            String id = IssuerIdentity.from(members.chain().getFirst()).id();
+            return id.equals(FIRST) ? 1 : Integer.parseInt(id.substring(FIRST.length() + 1));
+        } catch (CertificateException e) {
+            throw new IllegalStateException("The member CA has no name", e);
+        }
+    }
+
+    private static Instant now() {
+        return InstantSource.system().instant();
+    }
+
+    private List<String> unrevokedBefore(CertificateAuthority members) {
+        RevocationLookup revoked = RevokeSupport.known(cluster);
+        return IntStream.range(1, number(members))
+                .mapToObj(number -> "issuer/" + name(number))
+                .filter(subject -> revoked.until(subject).isEmpty())
+                .toList();
+    }
+
+    /** Whether a CA before this one is still valid. */
+    boolean isUnfinished(CertificateAuthority members) {
+        return !unrevokedBefore(members).isEmpty();
+    }
+
+    /** Refuses what would cut a node off, or leave nobody to approve. */
+    void requirePossible() {
+        var _ = nodeChains();
+        if (cluster.read(api -> api.approvals()).on()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "A new CA would revoke the approvers of two-person approval; nothing was changed.",
+                    "Turn it off for the rotation, or use --keep-ca. See: holdfast approval --help");
+        }
+    }
+
+    /** @param missing nodes that would be cut off by a revocation of the former CA */
+    static void requireNone(List<String> missing) {
+        if (!missing.isEmpty()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "The CA is not replaced: that needs every node, and "
+                            + String.join(", ", missing)
+                            + " did not confirm.",
+                    "Repeat this when all nodes run. To rotate only the keys of backups now: --keep-ca.");
+        }
+    }
+
+    /** The certificates of all nodes in all their roles. */
+    private List<List<X509Certificate>> nodeChains() {
+        List<CertificateView> all = cluster.read(api -> api.certificates());
+        requireNone(
+                all.stream()
+                        .filter(c ->
+                                c.until() == null
+                                        && c.identity().startsWith(PeerIdentity.NODE + "/"))
+                        .map(CertificateView::holder)
+                        .toList());
+        return all.stream()
+                .flatMap(c -> Stream.ofNullable(c.chain()))
+                .map(Pem::certificates)
+                .toList();
+    }
+
+    private static boolean isUnder(List<X509Certificate> chain, CertificateAuthority members) {
+        return chain.getLast().equals(members.chain().getFirst());
+    }
+
+    /** A member takes only a certificate that ends later than its present one. */
+    private static Duration outlasting(X509Certificate old) {
+        Duration left = Duration.between(now(), old.getNotAfter().toInstant()).plusMinutes(1);
+        return left.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0
+                ? left
+                : ClusterFolderCreator.MEMBER_VALIDITY;
+    }
+
+    /** Moves this operator's certificate to the CA, if it is another's. */
+    void recertifySelf(CertificateAuthority members) throws CertificateException, IOException {
+        TlsMaterial own = cluster.identity();
+        if (!isUnder(own.chain(), members)) {
+            X509Certificate leaf = own.chain().getFirst();
+            if (!own.renew(members.renew(leaf, outlasting(leaf)))) {
+                throw new CertificateException("The new CA ends before your certificate does");
+            }
+        }
+    }
+
+    /**
+     * Moves nodes, users and method statements to the CA, and revokes its predecessors.
+     *
+     * @return who is revoked with them
+     */
+    List<String> finish(CertificateAuthority members, String reason)
+            throws CertificateException, IOException {
+        List<String> former = unrevokedBefore(members);
+        recertifyNodes(members, former);
+        AccountSupport accounts = new AccountSupport(cluster);
+        List<String> left =
+                new ArrayList<>(accounts.recertify(members, ClusterFolderCreator.MEMBER_VALIDITY));
+        new MethodStatementClient(cluster).renew();
+        left.addAll(subjects(Resource.Type.OPERATOR, PeerIdentity.OPERATOR));
+        left.addAll(subjects(Resource.Type.PORTAL, PeerIdentity.PORTAL));
+        left.remove(cluster.identity().identity().subject());
+        String why = reason.isEmpty() ? "key rotate" : "key rotate: " + reason;
+        // By name too, so that lists show them as revoked.
+        for (List<String> some : Lists.partition(left, SUBJECTS)) {
+            var _ = RevokeSupport.revoke(cluster, some, why);
+        }
+        var _ = RevokeSupport.revoke(cluster, former, why);
+        return left;
+    }
+
+    private List<String> subjects(Resource.Type type, String role) {
+        return cluster.read(api -> api.resources(type.word())).stream()
+                .map(view -> role + "/" + view.name())
+                .toList();
+    }
+
+    private void recertifyNodes(CertificateAuthority members, List<String> former)
+            throws CertificateException {
+        List<String> renewed = new ArrayList<>();
+        for (List<X509Certificate> chain : nodeChains()) {
+            if (!isUnder(chain, members)) {
+                if (!former.contains(IssuerIdentity.from(chain.getLast()).subject())) {
+                    throw new CertificateException("A node shows a certificate of a revoked CA");
+                }
+                renewed.add(Pem.text(members.takeOverForNode(chain, outlasting(chain.getFirst()))));
+            }
+        }
+        var _ = cluster.write(api -> api.renewCertificates(new CertificateApi.Renewals(renewed)));
+        requireNone(
+                nodeChains().stream()
+                        .filter(chain -> !isUnder(chain, members))
+                        .map(chain -> chain.getFirst().getSubjectX500Principal().getName())
+                        .toList());
+    }
+}

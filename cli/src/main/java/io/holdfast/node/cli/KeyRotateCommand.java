@@ -1,0 +1,211 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.transport.auth.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Replaces the keys that a leaked passphrase has exposed. What is left to do is read from the cluster, so a repetition continues. */
+@Command(
+        name = "rotate",
+        description = {
+            "After a leak: set a new passphrase, with new keys for future backups and a new CA for nodes and operators.",
+            "",
+            "All other passphrases are withdrawn, and each client's next backup is sent in full. Older backups open with"
+                    + " the new passphrase, and still with the leaked one and an old copy of the MBR or a store.",
+            "If it is interrupted, repeat it with the passphrase that 'key check' accepts. Exit code 6: a node has not confirmed it yet."
+        },
+        footer = {
+            "",
+            "Example: holdfast key rotate --root /mnt/usb/root --passphrase-file old.txt --new-passphrase-file new.txt"
+        })
+final class KeyRotateCommand extends ApiCommand {
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "First line: a current passphrase. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    @Mixin private PassphraseCommand.NewPassphrase next = new PassphraseCommand.NewPassphrase();
+
+    @Option(
+            names = "--root",
+            paramLabel = "DIR",
+            description =
+                    "The folder root that init made, with the root CA. Default: the one beside ca.")
+    private @Nullable Path root;
+
+    @Option(
+            names = "--root-passphrase-file",
+            paramLabel = "FILE",
+            description =
+                    "First line: the passphrase from when that folder went offline. Default: the current one.")
+    private @Nullable Path rootPassphraseFile;
+
+    @Option(
+            names = "--keep-ca",
+            description =
+                    "Keep the CA. The leaked passphrase and an old MBR can then still create an administrator.")
+    private boolean keepCa;
+
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+    /**
+     * @param continued whether this run has finished an earlier rotation, and set no passphrase
+     * @param revoked the operators, tokens and portals that must be added again
+     */
+    private record Rotated(
+            boolean continued,
+            int clients,
+            boolean newCa,
+            List<String> revoked,
+            List<String> behind) {}
+
+    @Override
+    int run(ClusterClient cluster, CommandOutput output) throws IOException, CertificateException {
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        try {
+            return rotate(cluster, output, new KeyringEditor(cluster, passphrase), passphrase);
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    private int rotate(
+            ClusterClient cluster, CommandOutput output, KeyringEditor editor, char[] passphrase)
+            throws IOException, CertificateException {
+        IssuerRotation issuers = new IssuerRotation(cluster);
+        DomainRotation domains = new DomainRotation(cluster, editor);
+        boolean continues =
+                domains.isUnfinished() || (!keepCa && issuers.isUnfinished(editor.members()));
+        Optional<Saved<?>> saved = Optional.empty();
+        if (continues) {
+            output.note(
+                    "An earlier rotation is unfinished. It is continued; the passphrase stays.");
+        } else {
+            saved = Optional.of(begin(cluster, output, editor, passphrase));
+        }
+        boolean newCa = !keepCa && issuers.isUnfinished(editor.members());
+        // First, because agents will refuse a move that is signed under the former CA.
+        issuers.recertifySelf(editor.members());
+        DomainRotation.Moved moved = domains.moveClients();
+        List<String> behind = editor.awaitNodes();
+        List<String> revoked = List.of();
+        if (newCa) {
+            IssuerRotation.requireNone(behind);
+            revoked = issuers.finish(editor.members(), confirmation.reason());
+        }
+        Rotated result = new Rotated(continues, moved.clients(), newCa, revoked, behind);
+        Optional<Saved<?>> first = saved;
+        moved.saved()
+                .or(() -> first)
+                .ifPresentOrElse(
+                        last -> output.saved(last.with(result), text(result)),
+                        () -> output.result(result, text(result)));
+        return behind.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
+    }
+
+    /** Checks all that can be checked, asks, and writes the new keyring and keys. */
+    private Saved<?> begin(
+            ClusterClient cluster, CommandOutput output, KeyringEditor editor, char[] passphrase)
+            throws IOException {
+        Path home = cluster.context().clusterDir();
+        Path rootFolder = root == null ? ClusterFolderLayout.rootAuthority(home) : root;
+        Optional<CertificateAuthority> rootCa = Optional.empty();
+        if (!keepCa) {
+            rootCa = Optional.of(openRoot(cluster, rootFolder, passphrase));
+            new IssuerRotation(cluster).requirePossible();
+        }
+        char[] fresh = next.read();
+        try {
+            editor.requireNew(fresh);
+            confirmation.require(
+                    cluster.context().name(),
+                    "All other passphrases will be withdrawn, and each client's next backup is sent in full."
+                            + " Agents older than 0.3 make no backup until they are upgraded."
+                            + (keepCa
+                                    ? ""
+                                    : " All other operators, all tokens and all portals will be revoked, and running jobs may fail."),
+                    output);
+            CertificateAuthority members =
+                    rootCa.map(ca -> IssuerRotation.successor(ca, editor.members()))
+                            .orElse(editor.members());
+            Saved<?> saved = editor.rotate(fresh, members);
+            if (rootCa.isPresent()) {
+                OperatorKeyringFiles.resealRoot(
+                        rootFolder, rootCa.get(), editor.keyring(), output::note);
+            }
+            return saved;
+        } finally {
+            Arrays.fill(fresh, '\0');
+        }
+    }
+
+    private CertificateAuthority openRoot(ClusterClient cluster, Path folder, char[] current)
+            throws IOException {
+        if (!Files.isDirectory(folder)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "There is no root CA in " + folder + "; nothing was changed.",
+                    "Fetch the folder root that init made, and name it with --root. If it is lost: --keep-ca.");
+        }
+        char[] passphrase =
+                rootPassphraseFile == null
+                        ? current.clone()
+                        : PassphraseReader.read(rootPassphraseFile, false);
+        try {
+            CertificateAuthority opened =
+                    CertificateAuthority.open(
+                            folder, passphrase, InstantSource.system(), new SecureRandom());
+            if (!opened.chain().isEmpty() || !opened.root().equals(cluster.identity().root())) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        folder
+                                + " is not the root CA of cluster "
+                                + cluster.context().name()
+                                + "; nothing was changed.",
+                        "Name the folder root that init made with --root.");
+            }
+            return opened;
+        } catch (WrongPassphrase e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The passphrase does not open the root CA in "
+                            + folder
+                            + "; nothing was changed.",
+                    "Give the passphrase from when it went offline with --root-passphrase-file.");
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    private static String text(Rotated result) {
+        return "The keys are rotated. The next backup of "
+                + Counts.of(result.clients(), "client")
+                + " is sent in full, with new keys.\n"
+                + (result.newCa()
+                        ? "The former CA is revoked. Nodes and users have new certificates; agents get theirs when a node next reaches them.\n"
+                        : "The CA is unchanged: an earlier passphrase and an old MBR may still create an administrator.\n")
+                + (result.revoked().isEmpty()
+                        ? ""
+                        : "Revoked, to be added again: "
+                                + String.join(", ", result.revoked())
+                                + "\n")
+                + PassphraseCommand.warning(result.behind())
+                + "Replace your copies of mbr.json with a node's.\n";
+    }
+}

@@ -1,0 +1,72 @@
+package io.holdfast.node.init;
+
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Moves a client from a retired dedup domain to its successor, with a new secret of its own.
+ *
+ * @param domains all of the cluster's, opened
+ * @param administrator who signs the moves
+ */
+public record ClientRotation(
+        Map<UUID, UnlockedDomainKeys> domains, TlsMaterial administrator, SecureRandom random) {
+    /** Whether a client was moved or enrolled into this domain. */
+    public static boolean isIn(Resource client, UUID domain, UnlockedDomainKeys opened) {
+        return DedupDomainMoveFields.move(client)
+                .map(move ->
+                        DomainMoveOrderCrypto.terms(move)
+                                .getDomain()
+                                .equals(WireCodec.bytes(domain)))
+                .orElseGet(() -> EscrowedClientSecrets.isSealedFor(client, opened.recoveryKey()));
+    }
+
+    /**
+     * The client's resource with the move and the new secret.
+     *
+     * @param retired the domains that its key has had before
+     * @param agents the keys of its agents
+     */
+    public Resource rotated(
+            Resource client, List<UUID> retired, UUID domain, List<PublicKey> agents)
+            throws IOException {
+        Resource left = DedupDomainMoveFields.left(client, retired);
+        UnlockedDomainKeys next = Objects.requireNonNull(domains.get(domain));
+        List<RecoveryKey> former =
+                DedupDomainMoveFields.former(left).stream()
+                        .map(id -> domains.get(UUID.fromString(id)))
+                        .filter(Objects::nonNull)
+                        .map(UnlockedDomainKeys::recoveryKey)
+                        .toList();
+        byte[] salt = ClientKeys.newSecret(random);
+        ClientKeys keys =
+                EscrowedClientSecrets.open(left, domain, next, former, false, random)
+                        .movedTo(
+                                domain,
+                                next.secret(),
+                                next.recoveryKey().publicKey(),
+                                List.of(salt),
+                                random);
+        return DedupDomainMoveFields.with(
+                EscrowedClientSecrets.recorded(left, keys),
+                DomainEnrolmentKey.of(domain, next)
+                        .move(
+                                client,
+                                agents,
+                                Optional.of(
+                                        new DomainMoveOrderCrypto.NewSecret(keys.epoch(), salt)),
+                                administrator));
+    }
+}

@@ -1,0 +1,49 @@
+package io.holdfast.node.init;
+
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * A rotation gives a key a new dedup domain under its old name, so that clients and configuration files stay as they are. The former
+ * domain lives on in a retired key, which opens older backups.
+ */
+public final class RetiredDomainKeys {
+    /** The optional field with the id of the resource that had this domain. */
+    private static final String SUCCESSOR = "retiredFrom";
+
+    private RetiredDomainKeys() {}
+
+    /** The name of a key's retired copy. */
+    public static String name(DomainKeyResource key) {
+        String suffix = "-retired-" + key.domain().toString().substring(28);
+        int room = 200 - suffix.length();
+        return key.name().substring(0, Math.min(room, key.name().length())) + suffix;
+    }
+
+    /** Marks a copy as retired from the resource with this id. */
+    public static Resource retired(Resource copy, UUID successor) {
+        return copy.withOptional(SUCCESSOR, successor.toString());
+    }
+
+    /** Whether no client may be given this key. */
+    public static boolean isRetired(Resource key) {
+        return key.optional().containsKey(SUCCESSOR);
+    }
+
+    /** The domains that each key has had before, by the id of its resource. */
+    public static Map<UUID, List<UUID>> domainsBySuccessor(Collection<Resource> keys) {
+        return keys.stream()
+                .filter(RetiredDomainKeys::isRetired)
+                .collect(
+                        Collectors.groupingBy(
+                                key -> UUID.fromString(key.optional().get(SUCCESSOR)),
+                                Collectors.mapping(
+                                        key -> DomainKeyResource.of(key).domain(),
+                                        Collectors.toList())));
+    }
+}
