@@ -103,7 +103,9 @@ public record Resource(
         /** Who is told what, and how. */
         ALERT,
         /** Certificates that nobody accepts any more. */
-        REVOCATION;
+        REVOCATION,
+        /** The rate limits of the link between the sites; there is at most one. */
+        LINK;
 
         /** The word in commands and the API: {@code domain-key}. The cluster state stores {@link #name()} instead. */
         public String word() {

@@ -104,6 +104,7 @@ public final class HoldfastCommand implements Runnable {
                     SwitchoverCommand.class,
                     AutoFailoverCommand.class,
                     ResourceCommandFactory.Contacts.class,
+                    ResourceCommandFactory.Links.class,
                     AckPolicyCommand.class,
                     ReadmitCommand.class,
                     RecoveryCommands.Recover.class,

@@ -61,6 +61,12 @@ final class ResourceCommandFactory {
             footer = {"", "Example: holdfast contact list"})
     static final class Contacts {}
 
+    /** The link between the sites. */
+    @Command(
+            name = "link",
+            footer = {"", "Example: holdfast link show dr"})
+    static final class Links {}
+
     /** Devices. */
     @Command(
             name = "device",
@@ -308,7 +314,9 @@ final class ResourceCommandFactory {
                             + ". Omitted options are unchanged; an empty value, '', clears one."
                             + (kind == EditableResourceType.POLICY
                                     ? " With --retention, a policy that does not exist is made."
-                                    : ""),
+                                    : kind.type() == Resource.Type.LINK
+                                            ? " It need not be added first."
+                                            : ""),
                     kind.example());
             takeFields(command, false);
             if (kind == EditableResourceType.CLIENT) {
@@ -331,10 +339,14 @@ final class ResourceCommandFactory {
                         "Nothing to set for " + kind.called(name) + ".",
                         "See: " + spec.qualifiedName() + " --help");
             }
-            if (kind == EditableResourceType.POLICY
-                    && given.containsKey("retention")
-                    && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
-                output.note("There is no policy " + name + " yet: creating it.");
+            boolean mayCreate =
+                    kind.type() == Resource.Type.LINK
+                            || kind == EditableResourceType.POLICY
+                                    && given.containsKey("retention");
+            if (mayCreate && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
+                if (kind == EditableResourceType.POLICY) {
+                    output.note("There is no policy " + name + " yet: creating it.");
+                }
                 return write(
                         cluster,
                         output,

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.LinkView;
 import io.holdfast.node.api.StatusView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -44,6 +45,30 @@ final class StatusCommand extends ApiCommand {
                         ? "level unknown here: ask the leader of site " + s.activeSite()
                         : s.level() + CliFormat.atRisk(s.rpoAtRisk()))
                 + "\n";
+    }
+
+    /** {@code Link to dr, limited to 2.0 MB/s in office hours: 12.3 GB to send; caught up at about ...}. */
+    static String link(LinkView link) {
+        String limit =
+                link.limit() == null
+                        ? ""
+                        : ", limited to "
+                                + CliFormat.bytes(link.limit())
+                                + "/s"
+                                + (link.officeHours() ? " in office hours" : "");
+        String backlog =
+                link.backlogBytes() == null
+                        ? ""
+                        : "up to " + CliFormat.bytes(link.backlogBytes()) + " to send; ";
+        String state =
+                link.unknown() != null
+                        ? backlog + "time to catch up unknown: " + link.unknown()
+                        : link.caughtUpAt() == null
+                                ? "caught up"
+                                : backlog
+                                        + "will have caught up at about "
+                                        + CliFormat.time(link.caughtUpAt());
+        return "Link to " + link.to() + limit + ": " + state + "\n";
     }
 
     /** A line for each thing; of a kind that has many, the first ones. */
@@ -125,6 +150,9 @@ final class StatusCommand extends ApiCommand {
                             s.unprotectedPieces(),
                             s.unprotectedPieces() == 1 ? "" : "s"));
             text.append(acknowledgements(s));
+            if (s.link() != null) {
+                text.append(link(s.link()));
+            }
         }
         if (Verbose.isOn()) {
             text.append(

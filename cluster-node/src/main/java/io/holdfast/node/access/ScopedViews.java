@@ -54,7 +54,7 @@ final class ScopedViews {
         ClientScope changes = scope.to(Permission.CLIENTS);
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
-            case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT -> whole;
+            case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT, LINK -> whole;
             case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
                     whole.filter(_ -> scope.isAll());
             // Who changes a client writes its secrets back as they were.

@@ -172,7 +172,8 @@ public final class StatusService {
                 record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailover() ? "on" : "off",
                 record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailoverRequires().word(),
                 notes(state),
-                collector.alarms().stream().map(StatusService::alarm).toList());
+                collector.alarms().stream().map(StatusService::alarm).toList(),
+                shipping.link(active, watch).orElse(null));
     }
 
     private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {

@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * @param notes unusual conditions that need no action, in sentences
  * @param alarms security alarms since each node's start (refused requests that indicate an attacker or a broken program), newest
  *     first
+ * @param link absent in a cluster with one site
  */
 public record StatusView(
         List<Need> needs,
@@ -79,7 +80,8 @@ public record StatusView(
         @Nullable String autoFailover,
         @Nullable String autoFailoverRequires,
         List<String> notes,
-        List<Alarm> alarms) {
+        List<Alarm> alarms,
+        @Nullable LinkView link) {
     /** Copies the lists. */
     public StatusView {
         members = List.copyOf(members);
@@ -89,6 +91,76 @@ public record StatusView(
         notes = List.copyOf(notes);
         needs = List.copyOf(needs);
         alarms = List.copyOf(alarms);
+    }
+
+    /** Without a link. */
+    public StatusView(
+            List<Need> needs,
+            UUID cluster,
+            String name,
+            String profile,
+            String node,
+            String site,
+            String role,
+            String mode,
+            String epoch,
+            String activeSite,
+            UUID lineage,
+            @Nullable String leader,
+            String replication,
+            @Nullable Moment replicationSince,
+            @Nullable Moment lastContact,
+            String ackPolicy,
+            boolean ackPolicyBinds,
+            @Nullable Level level,
+            @Nullable RpoAtRisk rpoAtRisk,
+            double rpoSeconds,
+            long appliedIndex,
+            long protectedIndex,
+            List<Member> members,
+            List<Store> stores,
+            List<CatalogState> catalogs,
+            List<ClientState> clients,
+            int openJobs,
+            int unprotectedPieces,
+            @Nullable String autoFailover,
+            @Nullable String autoFailoverRequires,
+            List<String> notes,
+            List<Alarm> alarms) {
+        this(
+                needs,
+                cluster,
+                name,
+                profile,
+                node,
+                site,
+                role,
+                mode,
+                epoch,
+                activeSite,
+                lineage,
+                leader,
+                replication,
+                replicationSince,
+                lastContact,
+                ackPolicy,
+                ackPolicyBinds,
+                level,
+                rpoAtRisk,
+                rpoSeconds,
+                appliedIndex,
+                protectedIndex,
+                members,
+                stores,
+                catalogs,
+                clients,
+                openJobs,
+                unprotectedPieces,
+                autoFailover,
+                autoFailoverRequires,
+                notes,
+                alarms,
+                null);
     }
 
     /** The problems, then the notes, as sentences. */

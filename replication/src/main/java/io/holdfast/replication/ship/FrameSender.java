@@ -55,6 +55,12 @@ final class FrameSender implements PriorityShipper.PeerLink {
         /** Whether so long a rest of the log may be a revoked client's flood. */
         boolean mayBeAFlood(long bytes);
 
+        /** Waits until the rate limit lets a frame of this size go. */
+        void awaitTurn(int bytes) throws IOException;
+
+        /** Whether the rate limit has made a batch outlast the session, for whose end the peer's collector waits. */
+        boolean endsBatch();
+
         /** Notes that the peer has answered. */
         void heard();
     }
@@ -155,6 +161,9 @@ final class FrameSender implements PriorityShipper.PeerLink {
             }
             next = frame.after();
             book.mark(sent, next);
+            if (connection.endsBatch()) {
+                break;
+            }
             if (priority.takeTurn(this)) {
                 missing = missing(ids);
             }
@@ -201,6 +210,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
 
     @Override
     public void put(byte[] frame) throws IOException {
+        connection.awaitTurn(frame.length);
         sent = connection.put().put(frame);
         book.moved(frame.length);
     }

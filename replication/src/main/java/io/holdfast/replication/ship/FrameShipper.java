@@ -48,6 +48,9 @@ import org.slf4j.LoggerFactory;
  * peer stops it until {@code epoch} has reached that.
  *
  * <p>All methods are thread-safe.
+ *
+ * <p>Longer than 700 lines because every wait of a connection, for the log, for room or for the rate limit, uses the lock and the
+ * condition by which pausing and closing end it.
  */
 public final class FrameShipper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
@@ -62,6 +65,12 @@ public final class FrameShipper implements AutoCloseable {
 
     /** A backlog is long from so many times what may be in flight: a gigabyte. */
     private static final int LONG_BACKLOG = 32;
+
+    /** The rate of a shipper that is not limited. */
+    public static final long NO_LIMIT = Long.MAX_VALUE;
+
+    /** How soon a shipper that waits notices another rate. */
+    private static final Duration RATE_POLL = Duration.ofMillis(250);
 
     /** The priority of a piece when the peer lacks space for all. */
     public enum Claim {
@@ -87,6 +96,13 @@ public final class FrameShipper implements AutoCloseable {
     private volatile Supplier<Function<PieceHeader, Claim>> claims = () -> _ -> Claim.NONE;
     private volatile Predicate<ChunkId> skipped = _ -> false;
     private volatile BooleanSupplier revokedLately = () -> false;
+    private volatile long bytesPerSecond = NO_LIMIT;
+    private final LongSupplier nanoClock;
+    private final SendPacer pacer;
+    private final ShipFlowMeter flow;
+
+    /** Where the meter's window began. Guarded by {@link #flow}. */
+    private LogPosition measuredFrom = LogPosition.START;
 
     private final PriorityShipper priority;
     private final PeerSpaceBudgets room;
@@ -125,7 +141,7 @@ public final class FrameShipper implements AutoCloseable {
      * @param epoch this site's epoch, asked for every call
      * @param cursorFolder where the cursor is kept
      * @param clock for the time of the last contact
-     * @param nanoClock divides the time between the log and other work
+     * @param nanoClock divides the time between the log and other work, and measures rates
      */
     public FrameShipper(
             ChunkStore local,
@@ -142,6 +158,9 @@ public final class FrameShipper implements AutoCloseable {
         this.cursorFolder = cursorFolder;
         this.options = options;
         this.clock = clock;
+        this.nanoClock = nanoClock;
+        this.pacer = new SendPacer(nanoClock.getAsLong());
+        this.flow = new ShipFlowMeter(nanoClock.getAsLong());
         this.priority =
                 new PriorityShipper(
                         local,
@@ -208,6 +227,11 @@ public final class FrameShipper implements AutoCloseable {
         skipped = pieces;
     }
 
+    /** Limits the bytes of chunks and manifests that are sent per second, from now on; {@link #NO_LIMIT} ends that. */
+    public void limit(long rate) {
+        bytesPerSecond = rate;
+    }
+
     /** The replication state and lag. */
     public ShipStatus status() {
         LogPosition position = book.position();
@@ -240,6 +264,33 @@ public final class FrameShipper implements AutoCloseable {
     /** The report for other nodes. Its cost is independent of the backlog. */
     public ShipReport report() {
         return ShipReport.of(meter.now(), book.damageList());
+    }
+
+    /** The backlog and the speed, which is measured between calls. */
+    public ShipFlow flow() {
+        synchronized (flow) {
+            LogPosition position = book.position();
+            ShipFlowMeter.Sample sample =
+                    new ShipFlowMeter.Sample(
+                            nanoClock.getAsLong(),
+                            isShipping(),
+                            lag(position, local.durableEnd()).bytes(),
+                            lag(measuredFrom, position).bytes(),
+                            book.bytesMoved());
+            if (flow.add(sample)) {
+                measuredFrom = position;
+            }
+            return flow.flow(sample);
+        }
+    }
+
+    private boolean isShipping() {
+        lock.lock();
+        try {
+            return state(1) == ShipStatus.State.SHIPPING;
+        } finally {
+            lock.unlock();
+        }
     }
 
     private ChunkStore.LogRange lag(LogPosition from, LogPosition end) {
@@ -496,6 +547,9 @@ public final class FrameShipper implements AutoCloseable {
         private long heardAt = System.nanoTime();
         private final long openedAt = heardAt;
         private long expectedAt = heardAt;
+        private long durable;
+        private long notedAt = nanoClock.getAsLong();
+        private boolean throttled;
 
         Run(StorageSession session, StorageClient.PutStream put) {
             this.session = session;
@@ -537,10 +591,9 @@ public final class FrameShipper implements AutoCloseable {
         }
 
         void loop() throws IOException {
-            long before = 0;
             boolean waited = false;
             sender.retry();
-            while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
+            while (goOn() && !isOld()) {
                 List<ChunkStore.TailEntry> batch = local.tail(sender.next(), options.batchFrames());
                 if (batch.isEmpty()) {
                     idle();
@@ -553,15 +606,48 @@ public final class FrameShipper implements AutoCloseable {
                     waited = true;
                     restUnlessStopped(GATHER);
                 }
-                long durable = put.durableSequence();
-                if (durable > before) {
-                    advanced();
-                    before = durable;
-                }
-                book.durable(durable);
-                meter.reached(book.position());
-                saveCursor(false);
+                noteProgress();
             }
+        }
+
+        private boolean isOld() {
+            return System.nanoTime() - openedAt >= options.sessionAge().toNanos();
+        }
+
+        private void noteProgress() {
+            long now = put.durableSequence();
+            if (now > durable) {
+                advanced();
+                durable = now;
+            }
+            book.durable(now);
+            meter.reached(book.position());
+            saveCursor(false);
+        }
+
+        @Override
+        public void awaitTurn(int bytes) throws IOException {
+            while (true) {
+                long now = nanoClock.getAsLong();
+                if (now - notedAt >= options.poll().toNanos()) {
+                    notedAt = now;
+                    noteProgress(); // on a slow link, one batch takes hours
+                }
+                Duration delay = pacer.delay(bytesPerSecond, now);
+                if (delay.isZero() || !goOn()) {
+                    pacer.sent(bytes);
+                    return;
+                }
+                throttled = true;
+                flow.waited(now);
+                put.flush();
+                restUnlessStopped(delay.compareTo(RATE_POLL) < 0 ? delay : RATE_POLL);
+            }
+        }
+
+        @Override
+        public boolean endsBatch() {
+            return throttled && isOld();
         }
 
         /** A batch costs both sites a call: a full one, and the last frames of a job, are worth it at once. */

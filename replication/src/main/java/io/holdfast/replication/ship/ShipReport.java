@@ -1,6 +1,7 @@
 package io.holdfast.replication.ship;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -10,8 +11,13 @@ import java.util.stream.Stream;
  * @param damage frames that cannot be shipped because their bytes are damaged, in words; the first
  *     {@value #MAX_DAMAGE} of them
  * @param notes notices about the store that put no backup at risk; same limit
+ * @param flow empty for a node that replicates no store, or does not say
  */
-public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<String> notes) {
+public record ShipReport(
+        ShipStatus.CatchUp catchUp,
+        List<String> damage,
+        List<String> notes,
+        Optional<ShipFlow> flow) {
     /** The maximum number of damaged frames in a report. */
     public static final int MAX_DAMAGE = 20;
 
@@ -24,6 +30,16 @@ public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<S
     public ShipReport {
         damage = brief(damage);
         notes = brief(notes);
+    }
+
+    /** One without a flow. */
+    public ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<String> notes) {
+        this(catchUp, damage, notes, Optional.empty());
+    }
+
+    /** The same with this flow. */
+    public ShipReport with(Optional<ShipFlow> measured) {
+        return new ShipReport(catchUp, damage, notes, measured);
     }
 
     /** One without notes. */
@@ -47,7 +63,7 @@ public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<S
                         .toList());
     }
 
-    /** Of two stores of one site. */
+    /** Of two stores of one site, without their flows. */
     public ShipReport plus(ShipReport other) {
         return new ShipReport(
                 catchUp.plus(other.catchUp),

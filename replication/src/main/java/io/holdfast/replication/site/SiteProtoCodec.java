@@ -9,12 +9,14 @@ import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.proto.site.v1.Disk;
 import io.holdfast.replication.proto.site.v1.Ending;
 import io.holdfast.replication.proto.site.v1.FloodedPort;
+import io.holdfast.replication.proto.site.v1.Flow;
 import io.holdfast.replication.proto.site.v1.Intake;
 import io.holdfast.replication.proto.site.v1.Mute;
 import io.holdfast.replication.proto.site.v1.RaisedAlarm;
 import io.holdfast.replication.proto.site.v1.TailEntry;
 import io.holdfast.replication.proto.site.v1.TailHeader;
 import io.holdfast.replication.proto.site.v1.TailPart;
+import io.holdfast.replication.ship.ShipFlow;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.state.ClusterState;
@@ -75,8 +77,9 @@ final class SiteProtoCodec {
     }
 
     static DescribeReply toProto(NodeDescription d) {
-        return DescribeReply.newBuilder()
-                .setNode(d.node())
+        DescribeReply.Builder reply = DescribeReply.newBuilder();
+        d.shipping().flow().ifPresent(flow -> reply.setFlow(toProto(flow)));
+        return reply.setNode(d.node())
                 .setIncarnation(WireCodec.bytes(d.incarnation()))
                 .setSite(d.site().word())
                 .setState(d.state())
@@ -163,7 +166,8 @@ final class SiteProtoCodec {
                 new ShipReport(
                         p.hasCatchUp() ? of(p.getCatchUp()) : ShipStatus.CatchUp.NONE,
                         p.getDamageList(),
-                        p.getStoreNotesList()),
+                        p.getStoreNotesList(),
+                        p.hasFlow() ? Optional.of(of(p.getFlow())) : Optional.empty()),
                 new HostHealthReport(
                         p.getClockMicros(),
                         p.getDisksList().stream()
@@ -265,6 +269,25 @@ final class SiteProtoCodec {
                                 p.getTrouble(),
                                 p.getSinceMicros(),
                                 Math.max(0, p.getWaitingBytes())));
+    }
+
+    private static Flow toProto(ShipFlow f) {
+        return Flow.newBuilder()
+                .setBacklogBytes(f.backlogBytes())
+                .setMoving(f.moving())
+                .setSending(f.sending())
+                .setLimited(f.limited())
+                .setLinkSpeed(f.linkSpeed())
+                .build();
+    }
+
+    private static ShipFlow of(Flow p) {
+        return new ShipFlow(
+                Math.max(0, p.getBacklogBytes()),
+                p.getMoving(),
+                p.getSending(),
+                p.getLimited(),
+                Math.max(0, p.getLinkSpeed()));
     }
 
     private static CatchUp toProto(ShipStatus.CatchUp c) {

@@ -196,6 +196,30 @@ class FrameShipperTest {
     }
 
     @Test
+    void aLimitHoldsFramesBackUntilTheirTimeOrUntilItIsLifted() throws Exception {
+        AtomicLong nanos = new AtomicLong();
+        TestFrames.Piece piece = TestFrames.piece(1, 10, 20_000);
+        ChunkId header = commit(local, piece);
+        FrameShipper shipper = shipper(local, epoch::get, nanos::get);
+        shipper.limit(piece.chunks().getFirst().length / 10);
+        shipper.start();
+        for (int sent = 1; sent <= 3; sent++) {
+            ChunkId last = TestFrames.id(piece.chunks().get(sent - 1));
+            await(
+                    "frame " + sent + ", then a wait",
+                    () -> peer.holds(last) && shipper.flow().limited());
+            assertThat(shipper.status().framesMoved()).isEqualTo(sent);
+            nanos.addAndGet(Duration.ofSeconds(11).toNanos());
+        }
+        assertThat(shipper.flow().backlogBytes()).isGreaterThan(100_000);
+
+        shipper.limit(FrameShipper.NO_LIMIT);
+        await("the piece", () -> peer.holds(header));
+        awaitCaughtUp(shipper);
+        assertThat(shipper.flow().backlogBytes()).isZero();
+    }
+
+    @Test
     void shipsWhileTheJobRunsAndCommitsThePiece() throws Exception {
         FrameShipper shipper = shipper(local);
         shipper.start();

@@ -127,6 +127,21 @@ public enum EditableResourceType {
             "The Replication table: maps local addresses to their DR addresses.",
             "10.10.11.45 --remote 10.50.4.4",
             ResourceField.required("remote", "HOST[:PORT]", "Its address at DR.")),
+    /** How fast chunks go to the other site. */
+    LINK(
+            Resource.Type.LINK,
+            "links",
+            "The link between the sites, named dr: rate limits for replication.",
+            "dr --rate 400Mbit --office-rate 2MB --office-hours 08:00-18:00 --zone Europe/Berlin",
+            ResourceField.optional(
+                    "rate",
+                    "SIZE",
+                    "Per second, for all stores together, as in 50MB or 400Mbit. Default: no limit."),
+            ResourceField.optional("officeRate", "SIZE", "The rate in office hours."),
+            ResourceField.optional("officeHours", "HH:MM-HH:MM", "Default: 08:00-18:00."),
+            ResourceField.optional(
+                    "officeDays", "DAYS", "As in sun-thu or mon,wed. Default: mon-fri."),
+            ResourceField.optional("zone", "ZONE", "Time zone of the office hours. Default: UTC.")),
     /** What clients have in common. */
     GROUP(
             Resource.Type.GROUP,

@@ -740,4 +740,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             Uninterruptibles.joinUninterruptibly(decider, CLOSE_PATIENCE);
         }
     }
+
+    /** What each other node reported last. */
+    public List<PeerMonitor.PeerStatus> peers() {
+        return watch.all();
+    }
 }

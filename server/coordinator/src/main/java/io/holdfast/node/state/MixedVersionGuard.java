@@ -72,6 +72,9 @@ public final class MixedVersionGuard {
             // A leader of 0.2 would announce the key of the last report as a resolved problem.
             return Optional.of(new Release(0, 3, 0));
         }
+        if (resource.type() == Resource.Type.LINK) {
+            return Optional.of(new Release(0, 3, 0));
+        }
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.
         return resource.type() == Resource.Type.CLIENT

@@ -7,6 +7,7 @@ import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.node.api.LinkView;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.NodeRpcClients;
@@ -17,6 +18,7 @@ import io.holdfast.replication.pool.FallbackStoreChain;
 import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.RemotePoolIncarnation;
 import io.holdfast.replication.ship.RemoteRepairSource;
+import io.holdfast.replication.ship.ShipFlow;
 import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
@@ -25,6 +27,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -43,6 +46,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -166,11 +170,20 @@ public final class StoreReplicationService implements AutoCloseable {
         if (wanted.isPresent() && !wanted.get().equals(peer) && !closed) {
             stop();
             peer = wanted.get();
-            shipper = shipper(wanted.get()).start();
+            FrameShipper made = shipper(wanted.get());
+            made.limit(share(controller));
+            shipper = made.start();
             LOG.info("Ships to {}", wanted.get().storage());
         }
         FrameShipper now = shipper;
         if (now != null) {
+            now.limit(share(controller));
+            if (now.flow().limited()) {
+                controller
+                        .tempo()
+                        .stir(); // shares and office hours are followed only while the node is not
+                // calm
+            }
             now.calm(controller.tempo().isCalm());
             switch (controller.state().role()) {
                 case BOOT -> now.pause();
@@ -187,6 +200,11 @@ public final class StoreReplicationService implements AutoCloseable {
                         now.resume();
             }
         }
+    }
+
+    private long share(SiteStateMachineDriver controller) {
+        return LinkPlanner.share(
+                LinkPlanner.limits(log.state()), clock.instant(), otherFlows(controller.peers()));
     }
 
     private FrameShipper shipper(Target to) {
@@ -362,7 +380,53 @@ public final class StoreReplicationService implements AutoCloseable {
     public ShipReport report() {
         FrameShipper now = shipper;
         ShipReport shipped = now == null ? ShipReport.NONE : now.report();
-        return shipped.plus(new ShipReport(ShipStatus.CatchUp.NONE, damage.get(), notes.get()));
+        return shipped.plus(new ShipReport(ShipStatus.CatchUp.NONE, damage.get(), notes.get()))
+                .with(flow());
+    }
+
+    private Optional<ShipFlow> flow() {
+        return Optional.ofNullable(shipper).map(FrameShipper::flow);
+    }
+
+    /** The backlog of the active site's stores, as their nodes have just reported it; empty in a cluster with one site. */
+    public Optional<LinkView> link(Site active, PeerMonitor watch) {
+        if (!mbr.get().has(Site.DR)) {
+            return Optional.empty();
+        }
+        ClusterState state = log.state();
+        StateQueries lookup = StateQueries.in(state);
+        Map<String, Optional<ShipFlow>> stores = new LinkedHashMap<>();
+        List<Endpoint> storages = lookup.devices().stream().map(DeviceResource::storage).toList();
+        for (Endpoint name : NodeRpcClients.at(lookup, storages, active)) {
+            for (Endpoint at : PoolQueries.stores(state, name)) {
+                stores.put(at.toString(), own.equals(Optional.of(at)) ? flow() : flowOf(at, watch));
+            }
+        }
+        return stores.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        LinkPlanner.view(
+                                LinkPlanner.limits(state), active.peer(), clock.instant(), stores));
+    }
+
+    private Optional<ShipFlow> flowOf(Endpoint storage, PeerMonitor watch) {
+        String node = NodeRpcClients.nodeAt(mbr.get(), storage);
+        return watch.all().stream()
+                .filter(seen -> seen.reachable() && seen.node().id().equals(node))
+                .flatMap(
+                        seen -> seen.description().flatMap(said -> said.shipping().flow()).stream())
+                .findFirst();
+    }
+
+    /** Of this site's other stores. One that has just stopped answering may still be sending. */
+    private List<ShipFlow> otherFlows(List<PeerMonitor.PeerStatus> peers) {
+        long since = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().minus(CALM));
+        return peers.stream()
+                .filter(seen ->
+                        seen.atMicros() > since && mbr.get().allNodes(site).contains(seen.node()))
+                .flatMap(
+                        seen -> seen.description().flatMap(said -> said.shipping().flow()).stream())
+                .toList();
     }
 
     /** Of all the stores of a site, whichever node has them, as it was last heard. */

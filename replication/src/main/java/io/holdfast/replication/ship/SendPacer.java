@@ -1,0 +1,34 @@
+package io.holdfast.replication.ship;
+
+import java.time.Duration;
+
+/**
+ * Spaces a sender's frames so that their average keeps to a rate that may change at any time. A frame is sent whole, and the next one waits
+ * until it is paid for. Pure but for its state; not thread-safe.
+ */
+final class SendPacer {
+    /** Unused time that may be made up for, since a wait always takes a little longer than asked. */
+    private static final double CREDIT_SECONDS = 0.1;
+
+    private double owedBytes;
+    private long atNanos;
+
+    SendPacer(long nowNanos) {
+        atNanos = nowNanos;
+    }
+
+    /** How long the next frame must wait at this rate; zero when it may go. */
+    Duration delay(long bytesPerSecond, long nowNanos) {
+        double paid = (nowNanos - atNanos) / 1e9 * bytesPerSecond;
+        owedBytes =
+                bytesPerSecond == FrameShipper.NO_LIMIT
+                        ? 0
+                        : Math.max(-CREDIT_SECONDS * bytesPerSecond, owedBytes - paid);
+        atNanos = nowNanos;
+        return Duration.ofNanos((long) (Math.max(0, owedBytes) / bytesPerSecond * 1e9));
+    }
+
+    void sent(int bytes) {
+        owedBytes += bytes;
+    }
+}

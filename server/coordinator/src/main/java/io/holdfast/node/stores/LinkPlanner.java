@@ -1,0 +1,122 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.node.api.LinkView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.replication.ship.FrameShipper;
+import io.holdfast.replication.ship.ShipFlow;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.LinkResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Divides the link's rate among a site's stores, and estimates when their backlog will have been sent. Pure. */
+final class LinkPlanner {
+    private static final Duration HORIZON = Duration.ofDays(366);
+
+    private LinkPlanner() {}
+
+    /** The limits in force: none during a switchover, since no job starts until the other site has caught up. */
+    static LinkResource limits(ClusterState state) {
+        return state.resource(Resource.Type.LINK, LinkResource.NAME)
+                .filter(_ -> state.draining().isEmpty())
+                .map(link -> LinkResource.of(link.resource()))
+                .orElse(LinkResource.UNLIMITED);
+    }
+
+    /**
+     * One store's bytes per second: an equal share among those that send.
+     *
+     * @param others the last reports of the site's other stores
+     */
+    static long share(LinkResource link, Instant now, List<ShipFlow> others) {
+        long senders = 1 + others.stream().filter(ShipFlow::sending).count();
+        return link.rateAt(now).map(rate -> rate / senders).orElse(FrameShipper.NO_LIMIT);
+    }
+
+    /** @param stores of the sending site, by their addresses; empty for one that does not say */
+    static LinkView view(
+            LinkResource link, Site to, Instant now, Map<String, Optional<ShipFlow>> stores) {
+        Long limit = link.rateAt(now).orElse(null);
+        boolean office = link.isOfficeTime(now);
+        for (var store : new TreeMap<>(stores).entrySet()) {
+            if (store.getValue().isEmpty()) {
+                return new LinkView(
+                        to.word(),
+                        limit,
+                        office,
+                        null,
+                        null,
+                        "storage " + store.getKey() + " does not report its backlog");
+            }
+        }
+        List<ShipFlow> behind =
+                stores.values().stream()
+                        .flatMap(Optional::stream)
+                        .filter(flow -> flow.backlogBytes() > 0)
+                        .toList();
+        long backlog = behind.stream().mapToLong(ShipFlow::backlogBytes).sum();
+        if (behind.isEmpty()) {
+            return new LinkView(to.word(), limit, office, 0L, null, null);
+        }
+        Estimate estimate = estimate(link, now, behind, backlog);
+        return new LinkView(
+                to.word(),
+                limit,
+                office,
+                backlog,
+                estimate instanceof At(Instant time)
+                        ? Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, time))
+                        : null,
+                estimate instanceof Unknown(String why) ? why : null);
+    }
+
+    private sealed interface Estimate {}
+
+    private record At(Instant time) implements Estimate {}
+
+    private record Unknown(String why) implements Estimate {}
+
+    /** Follows the limits through office hours and nights. */
+    private static Estimate estimate(
+            LinkResource link, Instant now, List<ShipFlow> behind, long backlog) {
+        if (!behind.stream().allMatch(ShipFlow::moving)) {
+            return new Unknown("replication is not making progress");
+        }
+        // A store that keeps running into its limit shows that the link carries that much.
+        long proven = behind.stream().anyMatch(ShipFlow::limited) ? link.rateAt(now).orElse(0L) : 0;
+        long measured =
+                behind.stream().allMatch(flow -> flow.linkSpeed() > 0)
+                        ? behind.stream().mapToLong(ShipFlow::linkSpeed).sum()
+                        : 0;
+        if (proven == 0 && measured == 0) {
+            return new Unknown("the speed has not been measured yet");
+        }
+        Instant horizon = now.plus(HORIZON);
+        double left = backlog;
+        for (Instant from = now; from.isBefore(horizon); ) {
+            Optional<Long> limit = link.rateAt(from);
+            if (limit.isEmpty() && measured == 0) {
+                return new Unknown("the speed outside office hours has not been measured yet");
+            }
+            long speed =
+                    Math.min(
+                            limit.orElse(Long.MAX_VALUE),
+                            measured == 0 ? Long.MAX_VALUE : Math.max(measured, proven));
+            Instant until = link.nextChange(from).orElse(horizon);
+            double fits = Duration.between(from, until).toMillis() / 1e3 * speed;
+            if (left <= fits) {
+                return new At(from.plusMillis((long) (left / speed * 1e3)));
+            }
+            left -= fits;
+            from = until;
+        }
+        return new Unknown("it would take more than a year");
+    }
+}
