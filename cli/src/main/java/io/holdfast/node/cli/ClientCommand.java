@@ -51,6 +51,7 @@ import picocli.CommandLine.Parameters;
             ClientCommand.Enrol.class,
             ClientCommand.Revoke.class,
             ClientCommand.Retire.class,
+            ClientRenameCommand.class,
             ClientCommand.Listing.class
         },
         footer = {"", "Example: holdfast client list"})
@@ -218,12 +219,7 @@ final class ClientCommand {
                 boolean isPrivate,
                 @Nullable Path passphraseFile)
                 throws IOException {
-            if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "'" + name + "' is not a valid client name: it is used as a folder name.",
-                        "Use letters, digits, '.', '_' and '-', at most 63.");
-            }
+            requireValidName(name);
             ClientResource client = client(cluster, spec, name, isPrivate);
             String group = client.group();
 
@@ -653,6 +649,15 @@ final class ClientCommand {
             return table.isEmpty()
                     ? "No clients yet. Add one: holdfast client add --help"
                     : table.toString();
+        }
+    }
+
+    static void requireValidName(String name) {
+        if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "'" + name + "' is not a valid client name: it is used as a folder name.",
+                    "Use letters, digits, '.', '_' and '-', at most 63.");
         }
     }
 }

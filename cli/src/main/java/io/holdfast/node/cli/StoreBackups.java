@@ -33,7 +33,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -133,7 +135,14 @@ final class StoreBackups implements BackupSource {
         if (client == null) {
             return all();
         }
-        List<PieceView> own = all().stream().filter(backup -> isOf(backup, client)).toList();
+        // A renamed client's backups have several names and one id.
+        Set<UUID> ids =
+                all().stream()
+                        .filter(backup -> isOf(backup, client))
+                        .map(PieceView::client)
+                        .collect(Collectors.toSet());
+        List<PieceView> own =
+                all().stream().filter(backup -> ids.contains(backup.client())).toList();
         if (own.isEmpty()) {
             throw notFound("of a client " + client);
         }

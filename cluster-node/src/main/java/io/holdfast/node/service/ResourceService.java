@@ -102,7 +102,7 @@ final class ResourceService {
     }
 
     ResourceView put(ResourceView view) {
-        Resource resource = checked(view);
+        Resource resource = new ClientRenames(log.state()).checked(checked(view));
         requireOwnAddress(log.state(), resource);
         requireOwnSyntax(log.state(), resource);
         requireKeyRules(log.state(), resource);
@@ -358,12 +358,16 @@ final class ResourceService {
                     "Nothing was changed. " + first.resource() + ": " + first.message(),
                     first.next());
         }
-        for (ResourceView view : changes.put()) {
-            log.oldNodes()
-                    .requireKnown(new StateCommand.PutResource(view.toResource(), view.version()));
-        }
+        ClientRenames renames = new ClientRenames(log.state());
+        List<StateCommand.PutResource> puts =
+                changes.put().stream()
+                        .map(v ->
+                                new StateCommand.PutResource(
+                                        renames.checked(checked(v)), v.version()))
+                        .toList();
+        puts.forEach(log.oldNodes()::requireKnown);
         List<ResourceView> written =
-                changes.put().stream().map(v -> write(checked(v), v.version())).toList();
+                puts.stream().map(put -> write(put.resource(), put.expectedVersion())).toList();
         changes.delete().forEach(this::delete);
         return written;
     }
@@ -410,10 +414,11 @@ final class ResourceService {
         }
         List<ForecastView.Refusal> refused = new ArrayList<>();
         ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, clock.instant());
+        ClientRenames renames = new ClientRenames(now);
         for (ResourceView view : changes.put()) {
             String what = view.type() + " " + view.name();
             try {
-                Resource next = checked(view);
+                Resource next = renames.checked(checked(view));
                 requireOwnAddress(trial.state(), next);
                 requireOwnSyntax(now, next);
                 requireKeyRules(trial.state(), next);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param piece its identity, UUIDv7
  * @param client whose data it is
- * @param clientName the client's name when the backup was taken
+ * @param clientName the client's present name; if it had another when the backup was taken, that is {@code formerClientName} in
+ *     {@code optional}
  * @param dataPiece what was backed up: path or database
  * @param type {@code files/full}, {@code files/incremental}, ...
  * @param owner the data owner

@@ -12,6 +12,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.ClientNames;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -411,7 +412,7 @@ public final class RetentionService {
                         .map(r ->
                                 new RetentionView.Piece(
                                         r.row().piece(),
-                                        r.row().record().clientName(),
+                                        ClientNames.of(lookup.state(), r.row().record()),
                                         r.row().record().dataPiece(),
                                         Moment.of(r.row().record().backupTimeMicros()),
                                         r.verdict().action().name(),

@@ -75,6 +75,10 @@ public final class MixedVersionGuard {
         if (resource.type() == Resource.Type.LINK) {
             return Optional.of(new Release(0, 3, 0));
         }
+        if (resource.type() == Resource.Type.CLIENT && !ClientNames.former(resource).isEmpty()) {
+            return Optional.of(
+                    new Release(0, 3, 0)); // a leader of 0.2 would give the old name away
+        }
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.
         return resource.type() == Resource.Type.CLIENT

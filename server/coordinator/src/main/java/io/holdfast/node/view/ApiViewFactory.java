@@ -19,6 +19,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.ClientNames;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergentJob;
@@ -240,10 +241,14 @@ public final class ApiViewFactory {
         BackupMarks.of(lookup.state(), record.client())
                 .markOf(record)
                 .ifPresent(mark -> optional.put(BackupMark.FIELD, mark.word()));
+        String clientName = ClientNames.of(lookup.state(), record);
+        if (!clientName.equals(record.clientName())) {
+            optional.put("formerClientName", record.clientName());
+        }
         return new PieceView(
                 record.piece(),
                 record.client(),
-                record.clientName(),
+                clientName,
                 record.dataPiece(),
                 record.type(),
                 record.owner(),

@@ -8,6 +8,7 @@ import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.ClientNames;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -176,7 +177,7 @@ public final class HealthChecks {
                                 new NotShipped(
                                         behind.size(),
                                         oldest.endedMicros(),
-                                        oldest.row().orElseThrow().clientName(),
+                                        ClientNames.of(state, oldest.row().orElseThrow()),
                                         !awaited.isEmpty()));
             }
         }

@@ -1,0 +1,81 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.ClientNames;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Resource;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Records a client's earlier names, and keeps them from other clients: its old backups carry them, and whoever reads a store without a
+ * cluster goes by those. One instance serves one request. Not thread-safe.
+ */
+final class ClientRenames {
+    private final ClusterState state;
+
+    /** By each earlier name, the client that had it. */
+    private final Map<String, Resource> reserved = new HashMap<>();
+
+    ClientRenames(ClusterState state) {
+        this.state = state;
+        state.resources(Resource.Type.CLIENT).forEach(client -> reserve(client.resource()));
+    }
+
+    private void reserve(Resource client) {
+        ClientNames.former(client).forEach(name -> reserved.put(name, client));
+    }
+
+    /** Returns a resource as it is to be written. @throws ApiException REFUSED when a client cannot have its name now */
+    Resource checked(Resource next) {
+        if (next.type() != Resource.Type.CLIENT) {
+            return next;
+        }
+        Optional<Resource> old = state.resource(next.id()).map(VersionedResource::resource);
+        if (old.filter(was -> was.name().equals(next.name())).isEmpty()) {
+            requireFree(next);
+            old.ifPresent(this::requireNoBackup);
+        }
+        if (old.isEmpty()) {
+            return next;
+        }
+        Set<String> former = new LinkedHashSet<>(ClientNames.former(old.get()));
+        former.add(old.get().name());
+        former.remove(next.name());
+        if (former.isEmpty() && !next.optional().containsKey(ClientNames.FORMER)) {
+            return next;
+        }
+        Resource written = next.withOptional(ClientNames.FORMER, String.join("\n", former));
+        reserve(written);
+        return written;
+    }
+
+    private void requireFree(Resource client) {
+        Resource holder = reserved.get(client.name());
+        if (holder != null && !holder.id().equals(client.id())) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Refused: '%s' is an earlier name of client '%s', and stays reserved for that client's old backups"
+                            .formatted(client.name(), holder.name()),
+                    "Choose another name. If you mean that client, call it " + holder.name());
+        }
+    }
+
+    /** A backup's ticket names its client, and a new leader must be able to issue the same one. */
+    private void requireNoBackup(Resource client) {
+        for (JobRecord job : state.jobsOf(client.id())) {
+            if (job.state() == JobState.OPEN && job.kind().equals("backup")) {
+                throw new ApiException(
+                        ApiException.Kind.REFUSED,
+                        "Refused to rename client '" + client.name() + "': it is being backed up",
+                        "Wait for the job, or cancel it: holdfast jobs " + job.id() + " --cancel");
+            }
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.holdfast.node.state;
+
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Resource;
+import java.util.List;
+
+/** The names of a client that may have been renamed. Backups belong to a client by its id, and record the name that it had then. Pure. */
+public final class ClientNames {
+    /** The free field of a client with its earlier names, one per line, oldest first. */
+    public static final String FORMER = "formerNames";
+
+    private ClientNames() {}
+
+    public static List<String> former(Resource client) {
+        return client.optional().getOrDefault(FORMER, "").lines().toList();
+    }
+
+    /** What a backup's client is called now; if it is gone, what it was called then. */
+    public static String of(ClusterState state, CatalogRecord backup) {
+        return state.resource(backup.client())
+                .filter(found -> found.resource().type() == Resource.Type.CLIENT)
+                .map(found -> found.resource().name())
+                .orElse(backup.clientName());
+    }
+}
