@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import com.google.common.base.Suppliers;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.ClientNames;
 import io.holdfast.replication.state.ClusterState;
@@ -12,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Records a client's earlier names, and keeps them from other clients: its old backups carry them, and whoever reads a store without a
@@ -21,15 +23,22 @@ final class ClientRenames {
     private final ClusterState state;
 
     /** By each earlier name, the client that had it. */
-    private final Map<String, Resource> reserved = new HashMap<>();
+    private final Supplier<Map<String, Resource>> reserved;
 
     ClientRenames(ClusterState state) {
         this.state = state;
-        state.resources(Resource.Type.CLIENT).forEach(client -> reserve(client.resource()));
+        // Lazily, because most writes name no new client, and this reads all of them.
+        reserved =
+                Suppliers.memoize(() -> {
+                    Map<String, Resource> names = new HashMap<>();
+                    state.resources(Resource.Type.CLIENT)
+                            .forEach(client -> reserve(names, client.resource()));
+                    return names;
+                });
     }
 
-    private void reserve(Resource client) {
-        ClientNames.former(client).forEach(name -> reserved.put(name, client));
+    private static void reserve(Map<String, Resource> names, Resource client) {
+        ClientNames.former(client).forEach(name -> names.put(name, client));
     }
 
     /** Returns a resource as it is to be written. @throws ApiException REFUSED when a client cannot have its name now */
@@ -52,12 +61,12 @@ final class ClientRenames {
             return next;
         }
         Resource written = next.withOptional(ClientNames.FORMER, String.join("\n", former));
-        reserve(written);
+        reserve(reserved.get(), written);
         return written;
     }
 
     private void requireFree(Resource client) {
-        Resource holder = reserved.get(client.name());
+        Resource holder = reserved.get().get(client.name());
         if (holder != null && !holder.id().equals(client.id())) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
