@@ -82,6 +82,9 @@ class SecondMonthIT {
                 "00:00-00:00",
                 "--office-days",
                 "mon-sun");
+        // From before the first byte, so that neither a slow machine nor a late report can shorten
+        // it.
+        long began = System.nanoTime();
         UUID piece = c.backup();
         c.awaitStatus(s -> s.link().caughtUpAt() != null);
         assertThat(c.holdfast.say("status").out())
@@ -90,9 +93,6 @@ class SecondMonthIT {
                         "in office hours: up to",
                         "will have caught up at about");
 
-        // A slow machine only takes longer. If each member had the whole rate, it would be half the
-        // time.
-        long began = System.nanoTime();
         long backlog = c.holdfast.status().link().backlogBytes();
         c.awaitStatus(s ->
                 s.link().backlogBytes() != null && s.link().backlogBytes() < backlog - 10 * RATE);
