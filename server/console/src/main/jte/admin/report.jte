@@ -11,6 +11,7 @@
 <div class="head">
   <div><h1>${report == null ? "There is no report to show" : AdminReportText.headline(report)}</h1>
     @if(report != null)<p>${PageFormat.count(report.clients().size(), "client")} of ${group == null ? visit.place().cluster() : "group " + group}, ${AdminReportText.period(report)}.</p>@endif</div>
+  <div class="row">@template.kit.cli(model.command())</div>
 </div>
 <form class="filters" action="/report" aria-label="Report">
   <select class="auto" name="days" aria-label="Period">@for(int days : model.periods())<option value="${days}" selected="${days == model.scope().days()}">Last ${days == 1 ? "24 hours" : days + " days"}</option>@endfor</select>

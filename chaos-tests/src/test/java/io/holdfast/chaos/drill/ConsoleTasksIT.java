@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
+import io.holdfast.chaos.cluster.InProcessCli;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -145,6 +148,18 @@ class ConsoleTasksIT extends ConsoleFixture {
         holdfast(own("mark " + backup + " bad"));
         holdfast(own("policy set keep-35-days --rpo 6h"));
         holdfast(own("client add web1 --invite --address 127.66.6.3 --source @srv"));
+        JsonNode report = holdfast(own("report"));
+        assertThat(report.at("/clients/0/mark").asText()).isEqualTo("BAD");
+        assertThat(report.at("/clients/0/rpo").asText()).isEqualTo("6h");
+        assertThat(report.at("/clients/1/rpoMet").asText())
+                .as("without a backup")
+                .isEqualTo("false");
+        assertThat(printed("report --days 1 --group standard"))
+                .contains("Client db1: backup marked bad");
+        assertThat(printed("report --csv").lines()).hasSize(3);
+        assertThat(printed("report --group typo")).contains("No client matches --group typo");
+        assertThat(report.at("/total/good").asInt()).isPositive();
+        assertThat(report.at("/cluster/dedupRatio").asDouble()).isPositive();
 
         browser.open("/report");
         browser.await("1 client has a suspect or bad backup");
@@ -164,6 +179,13 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.await(browser.page.getByText("a daily report"));
         browser.page.waitForCondition(() -> !reports().isEmpty());
         assertThat(reports().getFirst()).contains("Client db1: backup marked bad", "Dedup ratio");
+    }
+
+    private String printed(String command) {
+        StringWriter said = new StringWriter();
+        PrintWriter out = new PrintWriter(said);
+        new InProcessCli().run(out, out, own(command).split(" "));
+        return said.toString();
     }
 
     private List<String> reports() {

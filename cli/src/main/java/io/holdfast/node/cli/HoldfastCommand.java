@@ -88,6 +88,7 @@ public final class HoldfastCommand implements Runnable {
                     JobsCommand.class,
                     JobCommand.class,
                     HistoryCommand.class,
+                    ReportCommand.class,
                     BackupsCommand.class,
                     FindCommand.class,
                     LsCommand.class,
