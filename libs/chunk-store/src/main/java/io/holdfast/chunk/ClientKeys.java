@@ -116,7 +116,7 @@ public final class ClientKeys {
         for (byte[] salt : salts) {
             Mac mac = mac(next.lastEntry().getValue());
             mac.update(
-                    "holdfast next client secret"
+                    "holdfast-next-client-secret-1"
                             .getBytes(java.nio.charset.StandardCharsets.US_ASCII));
             next.put(next.lastKey() + 1, mac.doFinal(salt));
         }
