@@ -174,12 +174,29 @@ public record Mbr(
                 .toList();
     }
 
-    /** The node at a host: no two have the same. */
+    /** The node that is at a host, or has moved from it: no two have the same. */
     public Optional<NodeAddress> nodeAt(String host) {
         return sites.values().stream()
                 .flatMap(List::stream)
-                .filter(n -> n.host().equals(host))
+                .filter(n -> n.isNamedBy(host))
                 .findFirst();
+    }
+
+    /** Where a node's service is now, which may be named by a former host. Any other address stays. */
+    public Endpoint current(Endpoint service) {
+        return nodeAt(service.host())
+                .map(node -> new Endpoint(node.host(), service.port()))
+                .orElse(service);
+    }
+
+    /** The next revision, in which a listed node is at another host. */
+    public Mbr withHost(String nodeId, String host) {
+        Site site = siteOf(nodeId).orElseThrow();
+        return withSite(
+                site,
+                allNodes(site).stream()
+                        .map(n -> n.id().equals(nodeId) ? n.movedTo(host) : n)
+                        .toList());
     }
 
     /** The same record in another epoch and lineage. A new epoch gives up the removal of a site. */

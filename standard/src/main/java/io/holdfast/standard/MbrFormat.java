@@ -59,7 +59,7 @@ public final class MbrFormat {
                     "revision",
                     "leaving");
     private static final Set<String> NODE_KEYS =
-            Set.of("id", "host", "restPort", "raftPort", "sitePort", "roles");
+            Set.of("id", "host", "restPort", "raftPort", "sitePort", "roles", "formerHosts");
     private static final Set<String> CHUNKING_KEYS =
             Set.of("minBytes", "averageBytes", "maxBytes", "normalization");
 
@@ -279,8 +279,11 @@ public final class MbrFormat {
     }
 
     private static Json node(NodeAddress node) {
-        return Json.object()
-                .put("id", node.id())
+        Json.Builder fields = Json.object();
+        if (!node.formerHosts().isEmpty()) {
+            fields.put("formerHosts", Json.strings(node.formerHosts()));
+        }
+        return fields.put("id", node.id())
                 .put("host", node.host())
                 .put("restPort", node.restPort())
                 .put("raftPort", node.raftPort())
@@ -365,7 +368,11 @@ public final class MbrFormat {
         int rest = view.intValue("restPort");
         int raft = view.intValue("raftPort");
         int site = view.intValue("sitePort");
-        return at(view, all -> new NodeAddress(id, host, rest, raft, site, roles));
+        List<String> former =
+                view.optional("formerHosts").map(JsonView::list).orElse(List.of()).stream()
+                        .map(JsonView::string)
+                        .toList();
+        return at(view, all -> new NodeAddress(id, host, rest, raft, site, roles, former));
     }
 
     private static Chunking chunking(JsonView view) {

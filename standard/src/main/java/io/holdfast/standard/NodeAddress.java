@@ -1,6 +1,8 @@
 package io.holdfast.standard;
 
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A server node as the MBR lists it.
@@ -11,9 +13,16 @@ import java.util.Set;
  * @param raftPort Raft (9871)
  * @param sitePort site RPC: SiteAck, promises, seeds, outbox transport (9872)
  * @param roles of {@code backup-server}, {@code catalog-server}, {@code storage}, {@code witness}
+ * @param formerHosts those that it has moved from, oldest first; resources and stored identifiers still name them
  */
 public record NodeAddress(
-        String id, String host, int restPort, int raftPort, int sitePort, Set<String> roles) {
+        String id,
+        String host,
+        int restPort,
+        int raftPort,
+        int sitePort,
+        Set<String> roles,
+        List<String> formerHosts) {
     private static final Set<String> ROLES =
             Set.of("backup-server", "catalog-server", "storage", "witness");
 
@@ -29,6 +38,15 @@ public record NodeAddress(
         if (rest.equals(raft) || raft.equals(site) || rest.equals(site)) {
             throw new FormatException("node " + id, host, 0, "three different ports");
         }
+        formerHosts = List.copyOf(formerHosts);
+        formerHosts.forEach(Endpoint::ofHost);
+        if (formerHosts.contains(host) || Set.copyOf(formerHosts).size() != formerHosts.size()) {
+            throw new FormatException(
+                    "former hosts of node " + id,
+                    String.join(",", formerHosts),
+                    0,
+                    "each host once, and not the present one");
+        }
         roles = Set.copyOf(roles);
         for (String role : roles) {
             if (!ROLES.contains(role)) {
@@ -39,6 +57,26 @@ public record NodeAddress(
                         "backup-server, catalog-server, storage or witness");
             }
         }
+    }
+
+    /** A node that has never moved. */
+    public NodeAddress(
+            String id, String host, int restPort, int raftPort, int sitePort, Set<String> roles) {
+        this(id, host, restPort, raftPort, sitePort, roles, List.of());
+    }
+
+    /** The same node at another host, which may be a former one. */
+    public NodeAddress movedTo(String newHost) {
+        List<String> former =
+                Stream.concat(formerHosts.stream(), Stream.of(host))
+                        .filter(one -> !one.equals(newHost))
+                        .toList();
+        return new NodeAddress(id, newHost, restPort, raftPort, sitePort, roles, former);
+    }
+
+    /** Whether this is its host, or a former one. */
+    public boolean isNamedBy(String anyHost) {
+        return host.equals(anyHost) || formerHosts.contains(anyHost);
     }
 
     /** A node that has a store and no other role, at the same ports as this one. */

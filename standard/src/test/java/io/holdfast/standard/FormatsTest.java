@@ -76,6 +76,15 @@ class FormatsTest {
     }
 
     @Test
+    void mbrWithAMovedNodeIsWrittenAsTheGoldenFileSays()
+            throws IOException, GeneralSecurityException {
+        Mbr moved = mbr().withHost("l1", "backup7.example").withHost("l1", "10.7.0.1");
+        Golden.check("mbr-moved.txt", MbrFormat.print(moved, fixedKey()));
+        assertThat(MbrFormat.parse(Golden.read("mbr-moved.txt"), fixedPublicKey()))
+                .isEqualTo(moved);
+    }
+
+    @Test
     void mbrIsSignedByEllipticCurvesToo() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(256);

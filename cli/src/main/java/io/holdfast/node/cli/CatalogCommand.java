@@ -150,17 +150,18 @@ final class CatalogCommand {
             for (ResourceView view :
                     cluster.read(api -> api.resources(Resource.Type.CATALOG.word()))) {
                 CatalogResource catalog = CatalogResource.of(view.toResource());
+                Endpoint at = cluster.current(catalog.address());
                 Listed listed =
                         new Listed(
                                 view,
-                                node(status, catalog.address()),
+                                node(status, at),
                                 clients.getOrDefault(view.name(), 0L),
-                                pieces(status, catalog.address()));
+                                pieces(status, at));
                 all.add(listed);
                 table.row(
                         view.name(),
                         Objects.requireNonNullElse(listed.node(), "-"),
-                        catalog.address().toString(),
+                        at.toString(),
                         catalog.combined() ? "all" : CliFormat.count(listed.clients()),
                         listed.pieces() == null ? "-" : CliFormat.count(listed.pieces()),
                         listed.pieces() == null ? "NO ANSWER" : "answers");

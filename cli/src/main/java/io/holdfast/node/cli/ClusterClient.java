@@ -9,6 +9,7 @@ import io.holdfast.node.api.SitesView;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
@@ -99,6 +100,9 @@ final class ClusterClient implements AutoCloseable {
 
     private long lookedNanos;
 
+    /** What the best node said when all were last asked. */
+    private SitesView sites = new SitesView(1, List.of());
+
     ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notes) {
         this.notes = notes;
         this.context = context;
@@ -183,7 +187,12 @@ final class ClusterClient implements AutoCloseable {
      * one that took the connection is waited for: busy is not down.
      */
     List<NodeHealth> look(List<OperatorContext.Node> nodes) {
-        return health(nodes, false);
+        boolean all = nodes.equals(context.nodes());
+        List<NodeHealth> seen = health(nodes, false);
+        // A standby may just have told where the leader is.
+        return all && leader == null && !nodes.equals(context.nodes())
+                ? health(context.nodes(), false)
+                : seen;
     }
 
     /** As {@link #look}, for a command that needs each node and not only the best: a busy one is waited for even when others have answered. */
@@ -253,16 +262,25 @@ final class ClusterClient implements AutoCloseable {
         return seen;
     }
 
-    /** Whether a node that does not lead knows more nodes than the context: the leader may be among them. */
+    /** Whether a node that does not lead knows more nodes than the context, or newer addresses: the leader may be among them. */
     private boolean isAhead(NodeHealth node) {
         HealthView health = node.health();
-        return health != null
-                && health.sites() != null
-                && context.with(health.sites()).nodes().containsAll(context.nodes());
+        SitesView said = health == null ? null : health.sites();
+        return said != null
+                && context.nodes().stream()
+                        .map(n ->
+                                new OperatorContext.Node(n.id(), n.site(), said.current(n.rest())))
+                        .allMatch(context.with(said).nodes()::contains);
+    }
+
+    /** Where a storage or catalog is now whose node may have moved, as far as the last call has told. */
+    Endpoint current(Endpoint service) {
+        return sites.current(service);
     }
 
     /** Saves the node list in the context, so that DR can be found once the local site is lost. */
     void learn(SitesView sites) {
+        this.sites = sites;
         OperatorContext now = context.with(sites);
         if (now.equals(context) || now.nodes().isEmpty()) {
             return;

@@ -230,16 +230,17 @@ final class InvitationIssuer {
             Map<Endpoint, String> storages = new LinkedHashMap<>();
             for (ResourceView view : api.resources(Resource.Type.DEVICE.word())) {
                 DeviceResource device = DeviceResource.of(view.toResource());
-                storages.putIfAbsent(device.storage(), device.ip());
+                storages.putIfAbsent(cluster.current(device.storage()), device.ip());
                 Endpoint remote =
                         atDr.containsKey(device.storage())
                                 ? atDr.get(device.storage())
                                 : atDr.get(device.storage().withoutPort());
                 if (remote != null) {
                     storages.putIfAbsent(
-                            Endpoint.of(
-                                    remote.host(),
-                                    remote.port().orElse(device.storage().requirePort())),
+                            cluster.current(
+                                    Endpoint.of(
+                                            remote.host(),
+                                            remote.port().orElse(device.storage().requirePort()))),
                             atDr.getOrDefault(Endpoint.ofHost(device.ip()), remote).host());
                 }
             }

@@ -237,7 +237,7 @@ final class PoolCommand extends ApiCommand {
         }
         DeviceResource served =
                 devices(cluster).stream()
-                        .filter(device -> hosts.contains(device.storage().host()))
+                        .filter(device -> hosts.contains(cluster.current(device.storage()).host()))
                         .findFirst()
                         .orElseThrow(() ->
                                 new CliException(

@@ -16,6 +16,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
@@ -78,11 +79,17 @@ final class CatalogRebuild {
     /** The rows that belong into a node's database: all but those of catalogs that its site serves elsewhere. */
     static Predicate<CatalogRecord> rowsOf(NodeConfig node, ClusterState state) {
         StateQueries lookup = StateQueries.in(state);
+        // The state may be from before the node moved.
+        String host =
+                state.mbr()
+                        .flatMap(mbr -> mbr.node(node.node()))
+                        .map(NodeAddress::host)
+                        .orElse(node.listen().host());
         Set<String> elsewhere =
                 lookup.catalogs().stream()
                         .filter(c ->
                                 lookup.at(c.address(), node.site())
-                                        .filter(at -> !at.host().equals(node.listen().host()))
+                                        .filter(at -> !at.host().equals(host))
                                         .isPresent())
                         .map(CatalogResource::name)
                         .collect(Collectors.toSet());

@@ -1,6 +1,8 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Resource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,7 +21,19 @@ final class AgentAddressCheck {
 
     private final Map<String, List<Resource>> holders = new HashMap<>();
 
+    /** Addresses that still name the storage or catalog of a node that has moved. */
+    private final Map<String, String> former = new HashMap<>();
+
     AgentAddressCheck(ClusterState state) {
+        StateQueries lookup = StateQueries.in(state);
+        Stream.concat(
+                        lookup.devices().stream().map(DeviceResource::storage),
+                        lookup.catalogAddresses().stream())
+                .forEach(at ->
+                        state.mbr()
+                                .flatMap(mbr -> mbr.nodeAt(at.host()))
+                                .filter(node -> !node.host().equals(at.host()))
+                                .ifPresent(node -> former.put(at.toString(), node.id())));
         state.resources(Resource.Type.CLIENT)
                 .forEach(r ->
                         of(r.resource())
@@ -46,7 +60,19 @@ final class AgentAddressCheck {
                                                 + a
                                                 + " is already used by client "
                                                 + other.name()))
-                .findFirst();
+                .findFirst()
+                .or(() ->
+                        Optional.ofNullable(client.info().get("address"))
+                                .filter(a ->
+                                        !kept.contains(a)
+                                                && of(client).contains(a)
+                                                && former.containsKey(a))
+                                .map(a ->
+                                        "address "
+                                                + a
+                                                + " still stands for node "
+                                                + former.get(a)
+                                                + ", which has moved; use another port"));
     }
 
     private static Set<String> of(Resource client) {

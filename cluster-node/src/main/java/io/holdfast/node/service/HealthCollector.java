@@ -248,7 +248,7 @@ public final class HealthCollector {
                 node.id(),
                 report.bucket(),
                 StateQueries.in(state).devices().stream()
-                        .filter(device -> device.storage().host().equals(node.host()))
+                        .filter(device -> node.isNamedBy(device.storage().host()))
                         .filter(_ -> node.roles().contains(NodeConfig.STORAGE))
                         .toList(),
                 senders);

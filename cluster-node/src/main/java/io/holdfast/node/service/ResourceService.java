@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -128,10 +129,12 @@ final class ResourceService {
         if (resource.type() != Resource.Type.CATALOG) {
             return;
         }
-        Endpoint address = CatalogResource.of(resource).address();
+        UnaryOperator<Endpoint> current = at -> state.mbr().map(mbr -> mbr.current(at)).orElse(at);
+        Endpoint address = current.apply(CatalogResource.of(resource).address());
         for (VersionedResource other : state.resources(Resource.Type.CATALOG)) {
             if (!other.resource().id().equals(resource.id())
-                    && CatalogResource.of(other.resource()).address().equals(address)) {
+                    && current.apply(CatalogResource.of(other.resource()).address())
+                            .equals(address)) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "Refused catalog '%s': catalog '%s' is served at %s already"

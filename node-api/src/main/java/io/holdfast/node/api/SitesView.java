@@ -1,13 +1,15 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Mbr;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes in a cluster's MBR, except storage nodes, which accept no commands.
  *
- * @param revision 1 until a site is added or removed
+ * @param revision 1 until a site is added or removed, or a node moves
  * @param nodes those of the local site first
  */
 public record SitesView(long revision, List<SiteNode> nodes) {
@@ -22,8 +24,24 @@ public record SitesView(long revision, List<SiteNode> nodes) {
      * @param id for example {@code d1}
      * @param site {@code local}, {@code dr} or {@code witness}
      * @param rest where its API listens, {@code host:port}
+     * @param formerHosts those that it has moved from; absent if it never has
      */
-    public record SiteNode(String id, String site, String rest) {}
+    public record SiteNode(
+            String id, String site, String rest, @Nullable List<String> formerHosts) {
+        /** One that has never moved. */
+        public SiteNode(String id, String site, String rest) {
+            this(id, site, rest, null);
+        }
+    }
+
+    /** As {@link Mbr#current}. */
+    public Endpoint current(Endpoint service) {
+        return nodes.stream()
+                .filter(n -> n.formerHosts() != null && n.formerHosts().contains(service.host()))
+                .findFirst()
+                .map(n -> new Endpoint(Endpoint.parse(n.rest()).host(), service.port()))
+                .orElse(service);
+    }
 
     /** Of an MBR. */
     public static SitesView of(Mbr mbr) {
@@ -37,7 +55,10 @@ public record SitesView(long revision, List<SiteNode> nodes) {
                                                 new SiteNode(
                                                         n.id(),
                                                         site.word(),
-                                                        n.rest().toString()))));
+                                                        n.rest().toString(),
+                                                        n.formerHosts().isEmpty()
+                                                                ? null
+                                                                : n.formerHosts()))));
         return new SitesView(mbr.revision(), all);
     }
 }

@@ -214,7 +214,8 @@ final class StateValueCodec {
                         .setRestPort(n.restPort())
                         .setRaftPort(n.raftPort())
                         .setSitePort(n.sitePort())
-                        .addAllRoles(new TreeSet<>(n.roles()));
+                        .addAllRoles(new TreeSet<>(n.roles()))
+                        .addAllFormerHosts(n.formerHosts());
             }
         }
         return b.build();
@@ -234,7 +235,8 @@ final class StateValueCodec {
                                                         n.getRestPort(),
                                                         n.getRaftPort(),
                                                         n.getSitePort(),
-                                                        Set.copyOf(n.getRolesList())))
+                                                        Set.copyOf(n.getRolesList()),
+                                                        n.getFormerHostsList()))
                                         .toList()));
         var c = p.getChunking();
         return new Mbr(

@@ -7,6 +7,7 @@ import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
@@ -147,5 +148,48 @@ class MbrRevisionRulesTest {
         assertThat(state.unprotectedPieces().size()).isEqualTo(101);
         assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
         ClusterStateProperties.assertListed(state);
+    }
+
+    @Test
+    void aNodeMovesOnlyWhereEachSiteHasOne() {
+        done(with(Site.DR, DR));
+        Mbr two = state.mbr().orElseThrow();
+        NodeAddress first = two.nodes(Site.LOCAL).getFirst();
+        Mbr small = two.withSite(Site.LOCAL, List.of(first));
+        assertThat(NodeMoveRules.refusal(small, "d1", "new.example")).isEmpty();
+
+        Mbr moved = small.withHost("d1", "new.example");
+        assertThat(NodeMoveRules.refusal(moved, "d1", "dr.example")).as("back").isEmpty();
+        assertThat(why(moved, first.id(), "dr.example")).contains("host of node d1");
+        assertThat(why(moved, first.id(), "new.example")).contains("host of node d1");
+        assertThat(why(small, "d9", "x.example")).contains("does not list");
+        assertThat(why(small.withSite(Site.WITNESS, WITNESS), "d1", "x.example"))
+                .contains("witness");
+        assertThat(why(small.withLeaving(Site.DR), "d1", "x.example")).contains("being removed");
+        assertThat(
+                        why(
+                                small.withSite(
+                                        Site.LOCAL,
+                                        List.of(first, first.storageBeside("l4", "s.example"))),
+                                "d1",
+                                "x.example"))
+                .contains("one node per site");
+    }
+
+    private static String why(Mbr mbr, String node, String host) {
+        return NodeMoveRules.refusal(mbr, node, host).orElseThrow().why();
+    }
+
+    @Test
+    void aMoveChangesNoResourceAndOutlivesASnapshot() {
+        done(with(Site.DR, DR));
+        var before = state.resources();
+        for (String host : List.of("b.example", "c.example", "dr.example")) {
+            done(new StateCommand.PutMbr(state.mbr().orElseThrow().withHost("d1", host)));
+        }
+        ClusterState read = ClusterState.parse(state.toBytes());
+        assertThat(read.resources()).isEqualTo(before);
+        assertThat(read.mbr().orElseThrow().node("d1").orElseThrow().formerHosts())
+                .containsExactly("b.example", "c.example");
     }
 }

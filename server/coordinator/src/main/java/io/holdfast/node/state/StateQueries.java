@@ -25,6 +25,7 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.PeerIdentity;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -330,13 +331,43 @@ public final class StateQueries {
     private AddressResolution resolve(Identifier logical, EndpointSiteMap where) {
         return isSurvivorAt(logical.endpoint(), where)
                 ? new AddressResolution.Resolved(logical, List.of())
-                : AddressResolver.resolve(logical, where, state.addresses());
+                : followMove(logical, AddressResolver.resolve(logical, where, state.addresses()));
+    }
+
+    private AddressResolution followMove(Identifier logical, AddressResolution resolution) {
+        if (!(resolution instanceof AddressResolution.Resolved(Identifier at, var rewrites))) {
+            return resolution;
+        }
+        Endpoint now = followMove(logical.endpoint(), at.endpoint());
+        if (now.equals(at.endpoint())) {
+            return resolution;
+        }
+        List<AddressResolution.Rewrite> all = new ArrayList<>(rewrites);
+        all.add(
+                new AddressResolution.Rewrite(
+                        "head",
+                        at.endpoint().toString(),
+                        now.toString(),
+                        "node " + mbr().nodeAt(now.host()).orElseThrow().id() + " has moved"));
+        return new AddressResolution.Resolved(
+                new Identifier(now, at.method(), at.params(), at.location()), all);
+    }
+
+    /** A node's services move with it. A client does not, and may have been given the node's former host. */
+    private Endpoint followMove(Endpoint logical, Endpoint resolved) {
+        Endpoint now = state.mbr().map(mbr -> mbr.current(resolved)).orElse(resolved);
+        boolean stays =
+                now.equals(resolved)
+                        || (state.addresses().clientAt(logical).isPresent()
+                                && devices().stream().noneMatch(d -> d.storage().equals(logical)));
+        return stays ? resolved : now;
     }
 
     private Optional<Endpoint> endpoint(Endpoint local, EndpointSiteMap where) {
         return isSurvivorAt(local, where)
                 ? Optional.of(local)
-                : AddressResolver.endpoint(local, where, state.addresses());
+                : AddressResolver.endpoint(local, where, state.addresses())
+                        .map(at -> followMove(local, at));
     }
 
     private boolean isSurvivorAt(Endpoint address, EndpointSiteMap where) {

@@ -94,7 +94,7 @@ public final class StoreReplicationService implements AutoCloseable {
     private volatile @Nullable Target peer;
     private volatile FrameRepairer.@Nullable RemoteStore source;
     private volatile Runnable alongside = () -> {};
-    private volatile Mapped mapped = new Mapped(ClusterState.empty(), Optional.empty());
+    private volatile Mapped mapped = new Mapped(ClusterState.empty(), null, Optional.empty());
     private volatile boolean closed;
     private final List<ManagedChannel> channels = new ArrayList<>();
 
@@ -272,24 +272,30 @@ public final class StoreReplicationService implements AutoCloseable {
      */
     private record Target(Endpoint storage, Optional<PoolMap> map, List<Endpoint> stores) {}
 
-    /** That, as one state of the cluster state says. */
-    private record Mapped(ClusterState state, Optional<Target> endpoint) {}
+    /** That, as one cluster state and one MBR say. */
+    private record Mapped(ClusterState state, @Nullable Mbr mbr, Optional<Target> endpoint) {}
 
     @SuppressWarnings("ReferenceEquality") // the same state, not one that looks like it
     private Optional<Target> peerStorage() {
         ClusterState state = log.state();
-        if (mapped.state() != state) {
+        // A node that returns ships by its old state, and only its MBR file knows of a move since.
+        Mbr newest = mbr.get();
+        if (mapped.state() != state || mapped.mbr() != newest) {
             StateQueries lookup = StateQueries.in(state);
             Optional<Endpoint> name = own.flatMap(at -> PoolQueries.nameOf(state, at));
             mapped =
                     new Mapped(
                             state,
+                            newest,
                             lookup.devices().stream()
                                     .filter(d ->
                                             name.isPresent()
-                                                    && lookup.at(d.storage(), site).equals(name))
+                                                    && lookup.at(d.storage(), site)
+                                                            .map(newest::current)
+                                                            .equals(name))
                                     .findFirst()
                                     .flatMap(d -> lookup.at(d.storage(), site.peer()))
+                                    .map(newest::current)
                                     .map(at ->
                                             new Target(
                                                     at,
