@@ -22,12 +22,13 @@ import picocli.CommandLine.Parameters;
 /** Commands to manage nodes and their certificates. */
 @Command(
         name = "node",
-        description = "Nodes: list, add, remove, revoke and re-enrol them.",
+        description = "Nodes: list, add, remove, move, revoke and re-enrol them.",
         subcommands = {
             NodeCommand.Listing.class,
             NodeCommand.Show.class,
             StorageNodeCommands.Add.class,
             StorageNodeCommands.Remove.class,
+            RecoveryCommands.MoveNode.class,
             NodeCommand.Revoke.class,
             NodeCommand.Enrol.class
         },

@@ -2,18 +2,25 @@ package io.holdfast.node.cli;
 
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
+import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
@@ -25,11 +32,29 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** The commands that need no running cluster and no operator's context, but a node's own files, or the MBR. */
 final class RecoveryCommands {
     private RecoveryCommands() {}
+
+    /** The value of {@code --host} in its canonical form, if it can mean this machine. */
+    private static String ownHost(String given) {
+        InitCommand.requireHosts("--host", List.of(given), "");
+        Endpoint named = Endpoint.ofHost(given);
+        InetSocketAddress at = new InetSocketAddress(named.host(), 0);
+        // A name may resolve to the outside of a NAT.
+        if (at.isUnresolved()
+                || at.getAddress().isAnyLocalAddress()
+                || !MbrNodeBootstrap.canBind(BindAddressChooser.host(named.host()))) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    given + " is not a name or address of this machine; nothing was done.",
+                    "Give it that address, or make the name resolve, first.");
+        }
+        return named.host();
+    }
 
     /** What all of them do around their work. */
     abstract static class Offline implements Callable<Integer> {
@@ -98,6 +123,11 @@ final class RecoveryCommands {
                         "Missing --mbr FILE or --store DIR.",
                         "Name a copy of any node's mbr.json, or a store, which carries one.");
             }
+            return unlock(text, from, passphraseFile);
+        }
+
+        static UnlockedMbr unlock(String text, Path from, @Nullable Path passphraseFile)
+                throws IOException {
             char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
                 return UnlockedMbr.open(
@@ -130,14 +160,15 @@ final class RecoveryCommands {
             description = {
                 "Rebuild a lost node on this machine from the Master Backup Record (MBR) and the passphrase.",
                 "",
-                "It needs the lost node's address or host name, and either other nodes that"
+                "It needs the lost node's address or host name, or --host, and either other nodes that"
                         + " run, or a store. It writes the folders of the node and of an operator, and"
                         + " says how to start. Exit code 6: recovered, but with problems that are listed."
             },
             footer = {
                 "",
                 "Example: holdfast recover --mbr /mnt/usb/mbr.json",
-                "         holdfast recover --store /mnt/old/store"
+                "         holdfast recover --store /mnt/old/store",
+                "         holdfast recover --mbr /mnt/usb/mbr.json --node l1 --host backup7.acme.example"
             })
     static final class Recover extends Offline {
         @Mixin private MbrOptions safe = new MbrOptions();
@@ -162,6 +193,13 @@ final class RecoveryCommands {
                 paramLabel = "ID",
                 description = "Which node this machine is. Default: the one whose address it has.")
         private @Nullable String node;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description =
+                        "This machine's name or address, if it is not the lost node's: the node moves here.")
+        private @Nullable String host;
 
         @Option(
                 names = "--operator",
@@ -198,7 +236,8 @@ final class RecoveryCommands {
                             operator,
                             confirmation.reason(),
                             lost,
-                            Optional.ofNullable(above).map(Epoch::parse));
+                            Optional.ofNullable(above).map(Epoch::parse),
+                            Optional.ofNullable(host).map(RecoveryCommands::ownHost));
             try (UnlockedMbr mbr = safe.open(store)) {
                 runner.recover(
                         mbr,
@@ -208,6 +247,70 @@ final class RecoveryCommands {
                             confirmation.require(mbr.mbr().name(), what, output);
                         },
                         findings);
+            }
+        }
+    }
+
+    /** Gives a node another host. */
+    @Command(
+            name = "move",
+            description = {
+                "Give a node another IP address or host name. It keeps its backups, keys and settings.",
+                "Run it on the node's machine, which has the new address, with the node stopped. With two"
+                        + " sites, the other one must be active. It needs the passphrase, and may be repeated."
+                        + " Each site must have one node, and there must be no witness."
+            },
+            footer = {"", "Example: holdfast node move l1 --host backup7.acme.example"})
+    static final class MoveNode extends Offline {
+        @Parameters(index = "0", paramLabel = "NODE", description = "Its id, such as l1.")
+        private String node = "";
+
+        @Option(
+                names = "--host",
+                required = true,
+                paramLabel = "HOST",
+                description = "Name or address by which all machines will reach it.")
+        private String host = "";
+
+        @Option(
+                names = "--dir",
+                paramLabel = "DIR",
+                defaultValue = "/srv/holdfast",
+                description = "The folder that has nodes/ID. Default: ${DEFAULT-VALUE}.")
+        private Path folder = Path.of("");
+
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "The node's node.yml, if it is not below --dir.")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        @Override
+        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+                throws Exception {
+            String to = ownHost(host);
+            Path yaml =
+                    file != null
+                            ? file
+                            : ClusterFolderLayout.node(folder, node).resolve("node.yml");
+            UnreadableFileExplainer.requireReadable(yaml);
+            NodeConfig config = Files.isRegularFile(yaml) ? NodeConfig.load(yaml) : null;
+            if (config == null || !config.node().equals(node)) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "There is no configuration of node " + node + " at " + yaml + ".",
+                        "Run this on the node's machine, or name its node.yml with --config. If its folder is lost: holdfast recover --help");
+            }
+            UnlockedMbr.requireKeys(config.mbr());
+            String text = TextFiles.decode(Files.readAllBytes(config.mbr()));
+            try (UnlockedMbr mbr = MbrOptions.unlock(text, config.mbr(), passphraseFile)) {
+                runner.moveNode(mbr, config, to, findings);
             }
         }
     }

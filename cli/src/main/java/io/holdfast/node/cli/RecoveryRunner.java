@@ -27,6 +27,7 @@ public interface RecoveryRunner {
      * @param reason why, for the audit; maybe empty
      * @param lost other nodes of the site whose disks are lost, too
      * @param above an epoch that somebody is known to have accepted
+     * @param host that the node moves to; empty: it keeps its own
      */
     record Request(
             Path folder,
@@ -35,7 +36,8 @@ public interface RecoveryRunner {
             String operator,
             String reason,
             Set<String> lost,
-            Optional<Epoch> above) {}
+            Optional<Epoch> above,
+            Optional<String> host) {}
 
     /**
      * Recovers a lost node on this machine.
@@ -44,6 +46,10 @@ public interface RecoveryRunner {
      */
     void recover(UnlockedMbr mbr, Request wish, Consumer<String> confirm, RecoveryReport findings)
             throws IOException, ConfigException, InterruptedException;
+
+    /** Moves a stopped node, whose folder is on this machine, to another host. Can be repeated. */
+    void moveNode(UnlockedMbr mbr, NodeConfig node, String host, RecoveryReport findings)
+            throws IOException, ConfigException;
 
     /**
      * Dry-runs a recovery in a sandbox, changing nothing else.

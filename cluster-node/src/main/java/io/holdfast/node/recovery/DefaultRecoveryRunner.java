@@ -35,6 +35,12 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
     }
 
     @Override
+    public void moveNode(UnlockedMbr mbr, NodeConfig node, String host, RecoveryReport findings)
+            throws IOException, ConfigException {
+        new NodeMove(mbr, node, host, findings, clock, random).run();
+    }
+
+    @Override
     public void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
             throws IOException, InterruptedException {
         new RecoveryDryRun(mbr, findings, clock, random).run(store, samples);

@@ -10,12 +10,10 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
-import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.RecoveryReport;
 import io.holdfast.node.cli.RecoveryRunner;
-import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
@@ -44,10 +42,8 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.epoch.EpochGuard;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -58,6 +54,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,7 +63,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /** Executes a {@link RecoveryPlan}: inspects, asks the user, and writes the folders of a node and an operator. Single use. */
 final class NodeRecovery {
@@ -85,6 +81,7 @@ final class NodeRecovery {
     private final Optional<StateBackupFile> copy;
     private final String self;
     private final Site site;
+    private final Optional<HostChange> move;
 
     /** The newest that is known: the file's may be years old. */
     private Mbr mbr;
@@ -112,7 +109,8 @@ final class NodeRecovery {
                 copy.flatMap(c -> c.tail().materialize().mbr())
                         .filter(m -> !m.isOlderThan(keys.mbr()))
                         .orElse(keys.mbr());
-        this.self = self(mbr, wish.node());
+        this.self = self(mbr, wish);
+        this.move = wish.host().map(host -> new HostChange(self, host, findings));
         this.site = mbr.siteOf(self).orElseThrow();
     }
 
@@ -122,7 +120,7 @@ final class NodeRecovery {
         }
         Path own =
                 RecoveryStagingFolder.store(
-                        wish.folder(), wish.node().orElseGet(() -> self(mbr, Optional.empty())));
+                        wish.folder(), wish.node().orElseGet(() -> self(mbr, wish)));
         return FolderChunkStore.findIncarnation(own).map(_ -> own);
     }
 
@@ -143,8 +141,20 @@ final class NodeRecovery {
                                 + ": it has the files STORE and RECORD."));
     }
 
-    private static String self(Mbr mbr, Optional<String> named) {
+    private static String self(Mbr mbr, RecoveryRunner.Request wish) {
+        Optional<String> named = wish.node();
         List<NodeAddress> all = mbr.others("");
+        if (wish.host().isPresent()) {
+            return (named.isEmpty() && all.size() == 1
+                            ? Optional.of(all.getFirst())
+                            : named.flatMap(mbr::node))
+                    .orElseThrow(() ->
+                            new ApiException(
+                                    ApiException.Kind.USAGE,
+                                    "The MBR lists " + MbrNodeBootstrap.shown(all) + ".",
+                                    "Say which of them moves to this machine: --node ID."))
+                    .id();
+        }
         List<String> here =
                 all.stream()
                         .filter(n ->
@@ -169,7 +179,7 @@ final class NodeRecovery {
                             + "; the MBR lists "
                             + MbrNodeBootstrap.shown(all)
                             + ".",
-                    "Give it the lost node's address, or point that node's host name at it; behind NAT, say --node ID.");
+                    "Give it the lost node's address, or point that node's host name at it; behind NAT, say --node ID. To move the node here instead: --node ID --host HOST.");
         }
         return here.getFirst();
     }
@@ -179,6 +189,7 @@ final class NodeRecovery {
                 SurvivingNodeClient others = new SurvivingNodeClient(keys, self, clock)) {
             requireFree();
             RecoveryPlan plan = look(others);
+            move.ifPresent(to -> to.requirePossible(mbr, answers));
             findings.say(
                     "Node " + self + " of cluster " + mbr.name() + " is recovered.",
                     Map.of("cluster", mbr.name(), "node", self, "way", plan.way().name()));
@@ -195,11 +206,14 @@ final class NodeRecovery {
     /** Nobody else runs as this node, or has its store. */
     private void requireFree() throws IOException {
         NodeAddress node = mbr.node(self).orElseThrow();
-        if (SurvivingNodeClient.listens(node)) {
-            throw RecoveryPlan.refused(
-                    self,
-                    "something listens at " + node.site(),
-                    "Stop it. To try a recovery beside production: holdfast verify-mbr --help");
+        for (NodeAddress at :
+                new HashSet<>(List.of(node, wish.host().map(node::movedTo).orElse(node)))) {
+            if (SurvivingNodeClient.listens(at)) {
+                throw RecoveryPlan.refused(
+                        self,
+                        "something listens at " + at.site(),
+                        "Stop it. To try a recovery beside production: holdfast verify-mbr --help");
+            }
         }
         if (store.isEmpty()) {
             return;
@@ -231,6 +245,7 @@ final class NodeRecovery {
             if (newer.isPresent()) {
                 requireListed(newer.get());
                 mbr = newer.get();
+                requireFree();
                 return look(others);
             }
         }
@@ -252,12 +267,16 @@ final class NodeRecovery {
     }
 
     private void requireListed(Mbr other) {
-        if (!other.node(self).equals(mbr.node(self))) {
+        // By its host alone: an old MBR is good for a node that has moved away and back.
+        if (other.node(self)
+                .filter(node ->
+                        move.isPresent() || node.host().equals(mbr.node(self).orElseThrow().host()))
+                .isEmpty()) {
             throw RecoveryPlan.refused(
                     self,
                     "the cluster state to recover from lists "
                             + MbrNodeBootstrap.shown(other.others("")),
-                    "Recover one of those.");
+                    "Recover one of those. If the node has moved, add --node ID --host HOST.");
         }
     }
 
@@ -267,6 +286,8 @@ final class NodeRecovery {
     private NodeDescription failOver(
             SurvivingNodeClient others, NodeDescription taker, Consumer<String> confirm)
             throws IOException, InterruptedException {
+        ClusterState state = others.record(taker).materialize();
+        move.ifPresent(to -> to.requirePossible(state));
         confirm.accept(
                 "No site is active. Site "
                         + taker.site().word()
@@ -275,13 +296,13 @@ final class NodeRecovery {
                         + " joins it.");
         findings.progress("Site " + taker.site().word() + " takes over");
         FailoverView done =
-                ask(
-                        newKeys(others.record(taker).materialize()),
-                        others.address(taker),
-                        api ->
-                                api.failover(
-                                        new Requests.Failover(
-                                                true, wish.operator(), reason(), null)));
+                newKeys(state)
+                        .ask(
+                                others.address(taker),
+                                api ->
+                                        api.failover(
+                                                new Requests.Failover(
+                                                        true, wish.operator(), reason(), null)));
         findings.say(
                 "Site "
                         + taker.site().word()
@@ -310,6 +331,10 @@ final class NodeRecovery {
     private void join(
             RecoveryStagingFolder home, SurvivingNodeClient others, NodeDescription leader)
             throws IOException, ConfigException {
+        if (move.isPresent()) {
+            ClusterState before = others.record(leader).materialize();
+            move.get().record(before, newKeys(before), others.address(leader));
+        }
         LogTail active = others.record(leader);
         ClusterState state = active.materialize();
         RecoveryCertIssuer made = newKeys(state);
@@ -369,8 +394,7 @@ final class NodeRecovery {
         RevocationResource revocation = made.revocation();
         try {
             var _ =
-                    ask(
-                            made,
+                    made.ask(
                             leader,
                             api ->
                                     api.revoke(
@@ -385,8 +409,7 @@ final class NodeRecovery {
         }
         try {
             var _ =
-                    ask(
-                            made,
+                    made.ask(
                             leader,
                             api ->
                                     api.putResource(
@@ -402,13 +425,6 @@ final class NodeRecovery {
         }
     }
 
-    private static <T> T ask(RecoveryCertIssuer made, NodeAddress node, Function<NodeApi, T> call) {
-        try (HttpClient pool = TlsIdentity.pool(made.operator())) {
-            return call.apply(
-                    RestClient.of(pool, new TlsIdentity(made.operator()), node.rest()).api());
-        }
-    }
-
     // ---------------------------------------------------------------- from a store
 
     private void alone(RecoveryStagingFolder home, Consumer<String> confirm)
@@ -420,7 +436,9 @@ final class NodeRecovery {
                                 "no site answers with a majority of its nodes, and there is no store at "
                                         + RecoveryStagingFolder.store(wish.folder(), self),
                                 "Mount one there, or name one with --store; or start the other nodes."));
-        ClusterState state = from.tail().materialize();
+        StateRollForward amendment = amendment(from.tail());
+        move.ifPresent(to -> to.record(amendment));
+        ClusterState state = amendment.state();
         requireListed(state.mbr().orElseThrow());
         if (state.mbr().flatMap(Mbr::leaving).equals(Optional.of(site))) {
             throw RecoveryPlan.refused(
@@ -437,7 +455,6 @@ final class NodeRecovery {
         findings.say(summary("The cluster state of " + from.written(), state), counts(state));
         RecoveryCertIssuer made = newKeys(state);
         NodeConfig config = home.write(keys, made.enrolment(), state, settings());
-        StateRollForward amendment = amendment(from.tail());
         var _ = rebuild(config, state, BRIEF, amendment::takes);
         amendment.apply(
                 new StateCommand.PutResource(made.listed(state, id()), StateCommand.ANY_VERSION));
@@ -479,6 +496,13 @@ final class NodeRecovery {
                         "nothingExpiresBefore",
                         until.toString()));
         finish(home, Optional.of(made), state);
+        if (move.isPresent() && mbr.has(Site.DR)) {
+            findings.next(
+                    "site "
+                            + site.peer().word()
+                            + " may not know the new address. Once this node is active, take its mbr.json there:"
+                            + " recover with it; or stop the node that has survived, and replace its mbr.json");
+        }
         if (mbr.nodes(site).size() > 1) {
             findings.next(
                     "it waits for a majority of its site. Start the other nodes; on each that is lost: holdfast recover --mbr FILE");
@@ -567,6 +591,7 @@ final class NodeRecovery {
                     Map.of("context", file.toString()));
             findings.next("holdfast status --context " + file);
         });
+        move.ifPresent(to -> to.report(state));
         // Their secrets were sealed for the lost key of the node.
         state.resources(Resource.Type.ALERT).stream()
                 .map(VersionedResource::resource)

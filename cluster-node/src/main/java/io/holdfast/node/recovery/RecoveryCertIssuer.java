@@ -1,20 +1,25 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.NodeCredentialIssuer;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationLookup;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
+import java.net.http.HttpClient;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 
 /**
  * Issues a recovery's certificates: an operator's, used to revoke those of the lost machines, and the node's, valid from after
@@ -122,5 +128,12 @@ final class RecoveryCertIssuer {
                         state.resource(Resource.Type.OPERATOR, name)
                                 .map(r -> r.resource().id())
                                 .orElse(fresh));
+    }
+
+    /** Calls a node as the operator. */
+    <T> T ask(NodeAddress node, Function<NodeApi, T> call) {
+        try (HttpClient pool = TlsIdentity.pool(operator)) {
+            return call.apply(RestClient.of(pool, new TlsIdentity(operator), node.rest()).api());
+        }
     }
 }

@@ -163,11 +163,19 @@ final class StateRollForward {
 
     /** The cluster state with all of that. It ends where the copy did, so that a node that returns reports all that came later. */
     LogTail tail() {
-        return LogTail.of(
-                copy.lineage(),
-                copy.lastTerm(),
-                copy.lastIndex(),
-                state.recoveredAt(nowMicros),
-                List.of());
+        return tailWith(state.recoveredAt(nowMicros));
+    }
+
+    /** The same for a node's own log, which lacks nothing: expiry need not pause. */
+    LogTail completeTail() {
+        return tailWith(state);
+    }
+
+    private LogTail tailWith(ClusterState end) {
+        return LogTail.of(copy.lineage(), copy.lastTerm(), copy.lastIndex(), end, List.of());
+    }
+
+    ClusterState state() {
+        return state;
     }
 }

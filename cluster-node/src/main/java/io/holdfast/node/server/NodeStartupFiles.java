@@ -53,6 +53,15 @@ final class NodeStartupFiles {
             throw new ConfigException(
                     denied.get() + "\nNothing is lost: correct the owner, and restart the node.");
         }
+        if (Files.exists(config.moveFile())) {
+            throw new ConfigException(
+                    "The move of node %s was interrupted. Nothing is lost; repeat it: holdfast node move %s --host %s --config %s"
+                            .formatted(
+                                    config.node(),
+                                    config.node(),
+                                    Files.readString(config.moveFile()).strip(),
+                                    config.file()));
+        }
         Optional<SiteRoleFile> role = SiteRoleFile.read(config.roleFile());
         if (role.isEmpty()) {
             String @Nullable [] names = data.toFile().list();

@@ -61,7 +61,7 @@ class NodeRecoveryTest {
                         .toArray());
     }
 
-    private static List<UUID> listed(NodeConfig node) throws Exception {
+    static List<UUID> listed(NodeConfig node) throws Exception {
         try (CatalogDatabase catalog = CatalogDatabase.open(CatalogLocation.database(node))) {
             return catalog.list(CatalogFilter.all(), Optional.empty(), 100).pieces().stream()
                     .map(p -> p.row().piece())

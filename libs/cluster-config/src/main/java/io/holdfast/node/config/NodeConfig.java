@@ -199,6 +199,11 @@ public record NodeConfig(
         return roles.contains(role);
     }
 
+    /** Exists while {@code holdfast node move} rewrites this node's files, and holds the new host. */
+    public Path moveFile() {
+        return data.resolve("moving");
+    }
+
     /** The durable role of this node's site: {@code role.json} below {@link #data()}. */
     public Path roleFile() {
         return data.resolve("role.json");

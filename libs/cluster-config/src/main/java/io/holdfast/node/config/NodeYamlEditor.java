@@ -61,6 +61,18 @@ public final class NodeYamlEditor {
                 listening + "catalog:\n", new NodeConfig.Catalog(catalog, Optional.empty()));
     }
 
+    /** The same text with another host at which the node listens; unchanged unless that is on a line of its own. */
+    public static String withHost(String yaml, String host) {
+        return section("listen")
+                .matcher(yaml.endsWith("\n") ? yaml : yaml + "\n")
+                .replaceFirst(found ->
+                        Matcher.quoteReplacement(
+                                found.group()
+                                        .replaceFirst(
+                                                "(?m)^( +host:) +\\S+",
+                                                "$1 " + Matcher.quoteReplacement(quoted(host)))));
+    }
+
     /** The same text with other devices. */
     public static String withDevices(String yaml, List<String> devices) {
         return section("devices")

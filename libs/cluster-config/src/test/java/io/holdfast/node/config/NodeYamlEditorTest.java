@@ -38,4 +38,12 @@ class NodeYamlEditorTest {
                           database: sqlite
                         """);
     }
+
+    @Test
+    void onlyTheListeningHostMoves() {
+        String yaml =
+                "devices: ['10.0.0.2']\r\nlisten:\r\n  rest: 8443\r\n  host: %s # eth1\r\nother:\r\n  host: x\r\n";
+        assertThat(NodeYamlEditor.withHost(yaml.formatted("10.0.0.2"), "fd00::7"))
+                .isEqualTo(yaml.formatted("'fd00::7'"));
+    }
 }

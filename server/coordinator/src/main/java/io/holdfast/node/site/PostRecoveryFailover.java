@@ -14,13 +14,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the first start of a node recovered from a store. Recovery leaves the cluster state as a closed lineage, plus the
+ * Handles the first start of a node recovered from a store, or moved as the only node. Recovery leaves the cluster state as a closed lineage, plus the
  * operator's takeover order. This submits that order as a forced failover once a majority of the site responds. The order is
  * discarded if the node's epoch exceeds the recovery's promise.
  */
@@ -49,6 +51,18 @@ public final class PostRecoveryFailover implements AutoCloseable {
         LogTailFile.write(
                 Files.createDirectories(data.resolve("site")).resolve("tail-" + tail.lineage()),
                 tail);
+    }
+
+    /** The records there that have not been handed over to another site. */
+    public static List<LogTail> kept(Path data) throws IOException {
+        List<LogTail> tails = new ArrayList<>();
+        Path folder = Files.createDirectories(data.resolve("site"));
+        try (var files = Files.newDirectoryStream(folder, "tail-" + "?".repeat(36))) {
+            for (Path file : files) {
+                tails.add(LogTailFile.read(file));
+            }
+        }
+        return tails;
     }
 
     /** Leaves the order there to take over above an epoch. */
@@ -83,7 +97,8 @@ public final class PostRecoveryFailover implements AutoCloseable {
     }
 
     private void run(Epoch above, Requests.Failover wish) {
-        LOG.info("This node was recovered: it takes over when a majority of its site answers");
+        LOG.info(
+                "This node was recovered or moved: it takes over when a majority of its site answers");
         try {
             int tries = 0;
             while (!closed.await(LOOK.toMillis(), TimeUnit.MILLISECONDS)) {

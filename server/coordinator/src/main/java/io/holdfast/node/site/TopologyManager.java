@@ -10,8 +10,10 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftMember;
+import io.holdfast.replication.state.NodeMoveRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
@@ -32,7 +34,7 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds and removes sites, and storage nodes, by the steps of {@link TopologyChangeSteps}. Runs on the leader of the active site; blocks. */
+/** Adds and removes sites and storage nodes, and moves nodes, by the steps of {@link TopologyChangeSteps}. Runs on the leader of the active site; blocks. */
 public final class TopologyManager {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyManager.class);
 
@@ -60,6 +62,16 @@ public final class TopologyManager {
         Site site = Site.ofWord(request.site());
         String operator = Caller.current().map(Caller::id).orElse("operator");
         String node = request.node();
+        if (Boolean.TRUE.equals(request.move())) {
+            if (node == null || request.hosts().size() != 1) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "A move names one node and one host",
+                        "See: holdfast node move --help");
+            }
+            String host = Endpoint.ofHost(request.hosts().getFirst()).host();
+            return MbrFormat.toJson(move(node, host, operator)).print();
+        }
         if (node != null) {
             return MbrFormat.toJson(
                             request.hosts().isEmpty()
@@ -114,6 +126,31 @@ public final class TopologyManager {
         return mbr();
     }
 
+    /** The node is not waited for: it is given the new MBR before it starts. Idempotent. */
+    private Mbr move(String id, String host, String operator) {
+        Mbr now = mbr();
+        if (now.node(id).filter(node -> node.host().equals(host)).isPresent()) {
+            return now;
+        }
+        NodeMoveRules.refusal(log.state(), id, host)
+                .ifPresent(no -> {
+                    throw new ApiException(
+                            ApiException.Kind.REFUSED,
+                            "Node " + id + " is not moved: " + no.why(),
+                            no.advice());
+                });
+        if (now.siteOf(id).equals(Optional.of(now.activeSite()))
+                || watch.round().stream()
+                        .anyMatch(seen -> seen.reachable() && seen.node().id().equals(id))) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Node " + id + " is not moved: it is running",
+                    "Stop it first; see: holdfast node move --help");
+        }
+        revise(now.withHost(id, host), false, operator, "moved node " + id + " to " + host);
+        return mbr();
+    }
+
     /** Harmless when repeated before the node has joined. */
     private Mbr addStorageNode(Site site, String id, List<String> hosts, String operator) {
         Mbr now = mbr();
@@ -138,6 +175,7 @@ public final class TopologyManager {
         if (now.leaving().isPresent()) {
             throw stillLeaves(now);
         }
+        requireNotFormer(now, node.host());
         Optional<NodeAddress> taken = now.node(node.id()).or(() -> now.nodeAt(node.host()));
         if (taken.isPresent()) {
             throw new ApiException(
@@ -174,6 +212,20 @@ public final class TopologyManager {
         return mbr();
     }
 
+    private static void requireNotFormer(Mbr now, String host) {
+        Optional<NodeAddress> moved = now.nodeAt(host).filter(node -> !node.host().equals(host));
+        if (moved.isPresent()) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Node "
+                            + moved.get().id()
+                            + " has moved from "
+                            + host
+                            + ", which still stands for it in the settings and in backups",
+                    "Choose another address, or a host name");
+        }
+    }
+
     private boolean hasJoined(List<NodeAddress> nodes) {
         return raft.members(log.lineage()).stream()
                 .anyMatch(m -> nodes.stream().anyMatch(n -> n.id().equals(m.nodeId())));
@@ -193,6 +245,7 @@ public final class TopologyManager {
         }
         List<DeviceResource> devices = StateQueries.in(log.state()).devices();
         for (String host : hosts) {
+            requireNotFormer(now, host);
             if (now.nodeAt(host).isPresent()
                     || devices.stream().anyMatch(d -> d.ip().equals(host))) {
                 throw new ApiException(

@@ -155,7 +155,8 @@ class FailoverController {
                 new SiteApi.SiteChange(
                         ControllerSupport.required("site", body.site()),
                         ControllerSupport.required("hosts", body.hosts()),
-                        body.node());
+                        body.node(),
+                        body.move());
         return ControllerSupport.as(request, () -> api.changeSite(complete));
     }
 

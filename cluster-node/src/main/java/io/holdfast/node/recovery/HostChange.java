@@ -1,0 +1,124 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.SiteApi;
+import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.NodeMoveRules;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Site;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Records a node's new host in the cluster state, for {@code node move} and {@code recover --host}. Each step can be repeated. */
+record HostChange(String node, String host, RecoveryReport findings) {
+    /** An older node would drop the former hosts, and not find its backups. */
+    private static final Release SINCE = new Release(0, 3, 0);
+
+    /** @param answers of the other nodes */
+    void requirePossible(Mbr mbr, List<NodeDescription> answers) {
+        if (isDone(mbr)) {
+            return;
+        }
+        NodeMoveRules.refusal(mbr, node, host).ifPresent(this::refuse);
+        for (NodeDescription other : answers) {
+            if (Release.parse(other.version())
+                    .filter(runs -> runs.compareTo(SINCE) < 0)
+                    .isPresent()) {
+                throw refused(
+                        "that needs "
+                                + SINCE
+                                + " on every node, and node "
+                                + other.node()
+                                + " runs "
+                                + other.version(),
+                        "Finish the upgrade first: holdfast upgrade --check");
+            }
+        }
+    }
+
+    void requirePossible(ClusterState state) {
+        if (!isDone(state.mbr().orElseThrow())) {
+            NodeMoveRules.refusal(state, node, host).ifPresent(this::refuse);
+        }
+    }
+
+    boolean isDone(Mbr mbr) {
+        return mbr.node(node).filter(listed -> listed.host().equals(host)).isPresent();
+    }
+
+    /** At the active site. */
+    void record(ClusterState state, RecoveryCertIssuer made, NodeAddress leader) {
+        requirePossible(state);
+        String site = state.mbr().flatMap(mbr -> mbr.siteOf(node)).orElseThrow().word();
+        SiteApi.SiteChange change = new SiteApi.SiteChange(site, List.of(host), node, true);
+        var _ = made.ask(leader, api -> api.changeSite(change));
+    }
+
+    /** In the state from which the node will take over. */
+    void record(StateRollForward amendment) {
+        requirePossible(amendment.state());
+        Mbr mbr = amendment.state().mbr().orElseThrow();
+        if (!isDone(mbr)) {
+            amendment.apply(new StateCommand.PutMbr(mbr.withHost(node, host)));
+            amendment.apply(
+                    new StateCommand.AuditNote(
+                            "recovery",
+                            "moved node " + node + " to " + host,
+                            "revision " + (mbr.revision() + 1)));
+        }
+    }
+
+    /** Says what does not follow the node by itself. */
+    void report(ClusterState moved) {
+        StateQueries lookup = StateQueries.in(moved);
+        NodeAddress now = lookup.mbr().node(node).orElseThrow();
+        findings.say(
+                "Node " + node + " is at " + host + ".",
+                Map.of("node", node, "host", host, "formerHosts", now.formerHosts()));
+        if (now.formerHosts().isEmpty()) {
+            return;
+        }
+        findings.next("once it runs, put a new copy of its mbr.json into the safe");
+        findings.next(
+                (lookup.mbr().has(Site.DR)
+                                ? "operators' contexts learn the address from the other site; without it, "
+                                : "")
+                        + "in each other operator's context.json, set node "
+                        + node
+                        + "'s \"rest\": \""
+                        + now.rest()
+                        + "\"");
+        findings.next(
+                "change the address in portal.yml, monitoring and single sign-on, if you use them");
+        String left = now.formerHosts().getLast();
+        lookup.clients().stream()
+                .map(StateQueries.Client::view)
+                .filter(client -> !client.retired())
+                .filter(client ->
+                        Stream.concat(Stream.of(client.address()), client.drAddress().stream())
+                                .anyMatch(at -> at.host().equals(left)))
+                .forEach(client ->
+                        findings.next(
+                                "client "
+                                        + client.name()
+                                        + " is still dialled at "
+                                        + left
+                                        + "; if it has moved too: holdfast client enrol --help"));
+    }
+
+    private void refuse(NodeMoveRules.Refusal no) {
+        throw refused(no.why(), no.advice());
+    }
+
+    ApiException refused(String why, String next) {
+        return new ApiException(
+                ApiException.Kind.REFUSED, "Node " + node + " is not moved: " + why + ".", next);
+    }
+}

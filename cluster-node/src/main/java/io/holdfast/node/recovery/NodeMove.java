@@ -1,0 +1,359 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.ErrorText;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.SitesView;
+import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.config.NodeYamlEditor;
+import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.node.site.PostRecoveryFailover;
+import io.holdfast.replication.raft.PromotionEligibilityTracker;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.replication.raft.RaftStorageIncarnation;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.epoch.StaleEpochException;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/**
+ * Moves a stopped node to another host, in its own folder. It keeps its keys, store and catalog, and becomes a new Raft member (ADR
+ * 42). {@link NodeConfig#moveFile} keeps it from starting between the first change and the last. Single use.
+ */
+final class NodeMove {
+    private static final String OPERATOR = "recovery";
+
+    private final UnlockedMbr keys;
+    private final NodeConfig config;
+    private final String host;
+    private final HostChange change;
+    private final RecoveryReport findings;
+    private final InstantSource clock;
+    private final SecureRandom random;
+    private final Path raft;
+
+    NodeMove(
+            UnlockedMbr keys,
+            NodeConfig config,
+            String host,
+            RecoveryReport findings,
+            InstantSource clock,
+            SecureRandom random) {
+        this.keys = keys;
+        this.config = config;
+        this.host = host;
+        this.change = new HostChange(config.node(), host, findings);
+        this.findings = findings;
+        this.clock = clock;
+        this.random = random;
+        this.raft = config.data().resolve("raft");
+    }
+
+    void run() throws IOException, ConfigException {
+        if (change.isDone(keys.mbr())
+                && config.listen().host().equals(host)
+                && Files.notExists(config.moveFile())) {
+            findings.say(
+                    "Node " + config.node() + " is at " + host + " already.",
+                    Map.of("node", config.node(), "host", host));
+            return;
+        }
+        change.requirePossible(keys.mbr(), List.of());
+        requireStopped();
+        byte[] yaml = yaml();
+        SiteRoleFile role =
+                SiteRoleFile.read(config.roleFile())
+                        .orElseThrow(() ->
+                                change.refused(
+                                        config.roleFile() + " is missing",
+                                        "Mount its data folder. If that is lost: holdfast recover --help"));
+        EpochGuard guard =
+                Files.exists(raft)
+                        ? EpochGuard.open(promiseFile())
+                        : EpochGuard.openOrCreate(promiseFile(), role.epoch());
+
+        ClusterState moved = keys.mbr().has(Site.DR) ? rejoin(role, guard) : takeOver(guard);
+
+        Mbr mbr = moved.mbr().orElseThrow();
+        certify(PeerIdentity.NODE, Optional.of(config.identity()));
+        certify(PeerIdentity.STORAGE, config.storageIdentity());
+        certify(PeerIdentity.REHEARSAL, config.rehearsalIdentity());
+        String sealed =
+                MbrFormat.keys(TextFiles.decode(Files.readAllBytes(config.mbr())))
+                        .map(MbrFormat::keysLine)
+                        .orElseThrow();
+        DurableFile.writePrivate(
+                config.mbr(), utf8(MbrFormat.print(mbr, keys.clusterKey().getPrivate()) + sealed));
+        DurableFile.write(config.file(), yaml);
+        updateContext(mbr);
+        Files.delete(config.moveFile());
+        DurableFile.syncFolder(config.data());
+
+        findings.next(
+                "systemctl start holdfast-server@"
+                        + config.node()
+                        + ", or: holdfast server --config "
+                        + config.file());
+        change.report(moved);
+    }
+
+    private Path promiseFile() {
+        return config.data().resolve("promise");
+    }
+
+    /** Also at its old host: this folder may be a copy. */
+    private void requireStopped() throws IOException, ConfigException {
+        NodeAddress listed = keys.mbr().node(config.node()).orElseThrow();
+        for (NodeAddress at : List.of(listed, listed.movedTo(host))) {
+            if (SurvivingNodeClient.listens(at)) {
+                throw change.refused(
+                        "something listens at " + at.site(),
+                        "Stop the node first: systemctl stop holdfast-server@" + config.node());
+            }
+        }
+        NodeStoreBinding store = new NodeStoreBinding(config);
+        store.requirePresent();
+        if (Files.isDirectory(store.folder())) {
+            FolderChunkStore.requireUnused(store.folder());
+        }
+    }
+
+    /** The new {@code node.yml}, proven to be read as meant before anything changes. */
+    private byte[] yaml() throws IOException, ConfigException {
+        byte[] text =
+                utf8(
+                        NodeYamlEditor.withHost(
+                                TextFiles.decode(Files.readAllBytes(config.file())), host));
+        Path draft = config.file().resolveSibling("node.yml.moving");
+        try {
+            Files.write(draft, text);
+            if (!NodeConfig.load(draft).listen().host().equals(host)) {
+                throw change.refused(
+                        "the host in " + config.file() + " is not on a line of its own",
+                        "Set listen.host to " + host + " there, and repeat this.");
+            }
+        } finally {
+            Files.deleteIfExists(draft);
+        }
+        return text;
+    }
+
+    /** With two sites: the active one records the move, and this node returns to it as after a failover. */
+    private ClusterState rejoin(SiteRoleFile role, EpochGuard guard) throws IOException {
+        try (SurvivingNodeClient others = new SurvivingNodeClient(keys, config.node(), clock)) {
+            NodeAddress peer = keys.mbr().others(config.node()).getFirst();
+            findings.progress("Asking node " + peer.id());
+            List<NodeDescription> answers = others.ask(List.of(peer));
+            if (answers.isEmpty()) {
+                throw change.refused(
+                        "node "
+                                + peer.id()
+                                + " does not answer at "
+                                + peer.site()
+                                + ", and must record the move",
+                        "Start it, and open its ports to this machine. If it is lost, recover from this node's store: holdfast recover --help");
+            }
+            change.requirePossible(keys.mbr(), answers);
+            NodeDescription leader = answers.getFirst();
+            if (!leader.leader()
+                    || !leader.state().equals("ACTIVE")
+                    || leader.epoch().filter(e -> e.compareTo(role.epoch()) >= 0).isEmpty()) {
+                throw change.refused(
+                        "the other site must be active, and node "
+                                + peer.id()
+                                + " is "
+                                + leader.state(),
+                        "Start this node at its old address, and run: holdfast switchover --to "
+                                + leader.site().word()
+                                + ". If that address is gone: holdfast failover");
+            }
+            ClusterState before = others.record(leader).materialize();
+            RecoveryCertIssuer made =
+                    new RecoveryCertIssuer(keys, before, OPERATOR, Set.of(config.node()), clock);
+            change.record(before, made, peer);
+            LogTail active = others.record(leader);
+
+            begin();
+            for (LogTail own : openLogs()) {
+                if (!own.lineage().equals(active.lineage())) {
+                    // It may have what the other site never received.
+                    PostRecoveryFailover.keep(config.data(), own);
+                }
+            }
+            setRaftAside();
+            raise(guard, leader.promise().orElseThrow());
+            new SiteRoleFile("FENCED", role.epoch(), role.lineage()).write(config.roleFile());
+            return active.materialize();
+        }
+    }
+
+    /** With one site: the move is added to this node's own state, from which it takes over in a new epoch. */
+    private ClusterState takeOver(EpochGuard guard) throws IOException {
+        List<LogTail> logs =
+                Stream.concat(
+                                openLogs().stream(),
+                                PostRecoveryFailover.kept(config.data()).stream())
+                        .toList();
+        LogTail newest =
+                LogTail.newest(logs)
+                        .orElseThrow(() ->
+                                change.refused(
+                                        "it has no cluster state",
+                                        "If it has never run, repeat holdfast init with the new host. Otherwise: holdfast recover --help"));
+        if (newest.materialize().mbr().orElseThrow().has(Site.DR)) {
+            throw change.refused(
+                    config.mbr() + " is older than the cluster state, which has a site dr",
+                    "Start the node once at its old address.");
+        }
+        StateRollForward amendment =
+                new StateRollForward(
+                        newest,
+                        clock.instant(),
+                        () -> Uuid7.of(clock.millis(), random),
+                        why -> {
+                            throw change.refused(why, "See: holdfast node move --help");
+                        });
+        change.record(amendment);
+        ClusterState moved = amendment.state();
+
+        begin();
+        PostRecoveryFailover.keep(config.data(), amendment.completeTail());
+        setRaftAside();
+        PromotionEligibilityTracker.of(raft).admit();
+        raise(guard, moved.epoch());
+        new SiteRoleFile("STANDBY", moved.epoch(), newest.lineage()).write(config.roleFile());
+        PostRecoveryFailover.order(
+                config.data(),
+                guard.max(),
+                OPERATOR,
+                "move of node " + config.node() + " to " + host);
+        return moved;
+    }
+
+    private void begin() throws IOException {
+        DurableFile.write(config.moveFile(), utf8(host + "\n"));
+    }
+
+    /** The logs in the Raft folder, to their last entry. Only a Raft server can read them. */
+    private List<LogTail> openLogs() throws IOException {
+        List<LogTail> logs = new ArrayList<>();
+        if (Files.notExists(raft)) {
+            return logs;
+        }
+        AtomicReference<String> broken = new AtomicReference<>("");
+        try (RaftHost server =
+                RaftHost.start(
+                        config.node(),
+                        RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID),
+                        raft,
+                        Endpoint.of(host, config.listen().raft()),
+                        TlsMaterial.load(config.identity()),
+                        RaftSettings.LOOPBACK,
+                        clock,
+                        broken::set)) {
+            for (UUID lineage : server.lineages()) {
+                logs.add(server.readTail(lineage));
+            }
+        }
+        if (!broken.get().isEmpty()) {
+            throw new IOException("The Raft log in " + raft + " cannot be read: " + broken.get());
+        }
+        return logs;
+    }
+
+    private void setRaftAside() throws IOException {
+        if (Files.exists(raft)) {
+            Files.move(
+                    raft,
+                    raft.resolveSibling("raft-before-move-" + clock.millis()),
+                    StandardCopyOption.ATOMIC_MOVE);
+        }
+        var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
+    }
+
+    private static void raise(EpochGuard guard, Epoch epoch) throws IOException {
+        if (epoch.compareTo(guard.max()) > 0) {
+            try {
+                guard.promise(epoch);
+            } catch (StaleEpochException e) {
+                throw new IllegalStateException("it is the highest", e);
+            }
+        }
+    }
+
+    /** The key stays, because secrets are sealed for it; and the dates, so that a revocation still applies. */
+    private void certify(String role, Optional<Path> folder) throws IOException {
+        if (folder.isPresent()) {
+            Path file = folder.get().resolve("cert.pem");
+            X509Certificate old = Pem.readCertificates(file).getFirst();
+            Pem.writeCertificates(
+                    file,
+                    keys.members()
+                            .issue(
+                                    role,
+                                    config.node(),
+                                    old.getPublicKey(),
+                                    old.getNotBefore().toInstant(),
+                                    old.getNotAfter().toInstant(),
+                                    List.of(host)));
+        }
+    }
+
+    /** That of the operator whom {@code init} or {@code recover} made beside the node. */
+    private void updateContext(Mbr mbr) {
+        Path file = config.file().resolveSibling("../../operator/context.json").normalize();
+        if (Files.notExists(file)) {
+            return;
+        }
+        try {
+            OperatorContext context = OperatorContext.read(file);
+            if (context.cluster().equals(mbr.cluster())) {
+                context.with(SitesView.of(mbr)).save();
+                findings.say(
+                        "The context " + file + " has the new address.",
+                        Map.of("context", file.toString()));
+            }
+        } catch (IOException | FormatException e) {
+            findings.say("The context " + file + " is not updated: " + ErrorText.of(e), Map.of());
+        }
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}
