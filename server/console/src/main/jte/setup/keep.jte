@@ -9,7 +9,7 @@
   <div class="counts if-expires">
     @for(var count : RetentionFields.COUNTS)<div class="field"><label for="keep-${count.key()}">${count.label()}</label><input type="number" min="0" id="keep-${count.key()}" name="keep-${count.key()}" value="${keep.value(count)}"></div>@endfor
   </div>
-  <span class="note if-expires">Monthly 12 keeps the newest backup of each of the last 12 months that have one.</span>
+  <span class="note if-expires">Monthly 12 keeps the newest backup of each of the last 12 months that have one; with a lock until expiry, the first.</span>
   <label><input type="checkbox" name="keep-forever" value="true" checked="${keep.forever()}"> Forever: nothing expires</label>
   <span class="error" id="wrong">${wrong}</span>
 </fieldset>

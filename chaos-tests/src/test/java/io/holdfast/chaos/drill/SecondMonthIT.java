@@ -62,6 +62,12 @@ class SecondMonthIT {
                     .extracting(PieceView::clientName)
                     .containsOnly("orders");
             assertThat(refused("expire", monthly.toString(), "--yes")).contains("locked until");
+            assertThat(
+                            c.says(0, "retention", "show", "--pieces")
+                                    .lines()
+                                    .filter(line -> line.contains(monthly.toString())))
+                    .isNotEmpty()
+                    .allMatch(line -> line.contains("; locked until"));
             assertThat(c.says(0, "hold", "list")).contains("orders");
             oldNameIsRefused();
             assertThat(c.holdfast.status().link().limit()).isEqualTo(RATE);

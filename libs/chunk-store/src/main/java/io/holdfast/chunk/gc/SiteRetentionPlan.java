@@ -125,6 +125,21 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                     : verdict;
         }
 
+        /** The same, with a remark after the reason of each site that keeps it. */
+        public Verdict noting(String remark) {
+            return new Verdict(piece, noting(local, remark), noting(dr, remark));
+        }
+
+        private static RetentionPlan.Verdict noting(RetentionPlan.Verdict verdict, String remark) {
+            return verdict.action() == Action.KEEP
+                    ? new RetentionPlan.Verdict(
+                            verdict.piece(),
+                            Action.KEEP,
+                            verdict.reason() + "; " + remark,
+                            verdict.kind())
+                    : verdict;
+        }
+
         /** The sites that keep it. */
         public Set<Site> keeps() {
             Set<Site> sites = new TreeSet<>();

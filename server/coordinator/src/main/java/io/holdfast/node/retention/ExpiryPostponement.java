@@ -22,7 +22,8 @@ final class ExpiryPostponement {
         long locked = RetentionService.lockedUntil(record);
         long settled = changed == 0 ? 0 : changed + delay.toMillis() * 1_000;
         if (now < locked) {
-            return verdict.waits("locked until " + Moment.of(locked), "locked");
+            String lock = "locked until " + Moment.of(locked);
+            return verdict.noting(lock).waits(lock, "locked");
         }
         if (marks.open().stream()
                 .anyMatch(open -> record.backupTimeMicros() <= open.timeMicros())) {
