@@ -75,7 +75,7 @@
     <dl class="kv">
       <dt>Data</dt><dd>${String.join(", ", setUp.sources())}@if(client.sizeBytes() > 0), ${Sizes.of(client.sizeBytes())}@endif</dd>
       <dt>Agent</dt><dd>${setUp.address().toString()}</dd>
-      <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse("no address: its data can be restored onto others")}@if(io.holdfast.node.console.setup.StandInPage.isOffered(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
+      <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse("no stand-in: DR backs up the client itself if it answers and its group allows that")}@if(io.holdfast.node.console.setup.StandInPage.isOffered(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>
       <dt>Next</dt><dd>@if(plan.nextBackup() == null)none: ${plan.idle()}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
       @if(plan.rpo() != null)<dt>RPO</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.span(plan.rpo().seconds())} now</dd>@endif

@@ -550,7 +550,7 @@ public final class JobRunner implements AutoCloseable {
         ends.refuse(
                 job,
                 message
-                        + ". If DR has taken over, it backs this client up now. If not, check that machine, then reinstall its agent");
+                        + ". If DR has taken over, it backs this client up now; if DR was lost since, restart this site's nodes. If DR never took over, check that machine, then reinstall its agent");
     }
 
     /**
