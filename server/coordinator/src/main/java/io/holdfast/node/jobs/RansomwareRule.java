@@ -47,8 +47,9 @@ final class RansomwareRule {
         return Optional.empty();
     }
 
+    /** A deleted file counts only if one was added for it: {@code git gc} packs hundreds into one. */
     private static long replaced(FileChanges changes) {
-        return changes.changed() + changes.deleted();
+        return changes.changed() + Math.min(changes.deleted(), changes.added());
     }
 
     /**

@@ -71,6 +71,13 @@ class RansomwareRuleTest {
     }
 
     @Test
+    void manyFilesPackedIntoFewAreNotSuspect() {
+        FileChanges packed = new FileChanges(27, 20, 0, 545, 0, false);
+        JobTotals totals = new JobTotals(260, 0, 1000, 0, 600, 590, 0);
+        assertThat(RansomwareRule.reason(packed, totals, List.of())).isEmpty();
+    }
+
+    @Test
     void mostFilesReplacedAreSuspectOnlyByNewDataThatDoesNotCompress() {
         FileChanges most = new FileChanges(300, 300, 0, 300, 0, false);
         assertThat(
