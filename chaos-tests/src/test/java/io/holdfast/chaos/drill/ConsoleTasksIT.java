@@ -149,6 +149,11 @@ class ConsoleTasksIT extends ConsoleFixture {
         holdfast(own("policy set keep-35-days --rpo 6h"));
         holdfast(own("client add web1 --invite --address 127.66.6.3 --source @srv"));
         JsonNode report = holdfast(own("report"));
+        // The history, which the report counts, is written some seconds after a backup.
+        for (int left = 300; report.at("/total/good").asInt() == 0 && left > 0; left--) {
+            Thread.sleep(500);
+            report = holdfast(own("report"));
+        }
         assertThat(report.at("/clients/0/mark").asText()).isEqualTo("BAD");
         assertThat(report.at("/clients/0/rpo").asText()).isEqualTo("6h");
         assertThat(report.at("/clients/1/rpoMet").asText())
