@@ -4,12 +4,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** A store's view of the pool that it may belong to. A member has all PIECE and NODE frames, and its share of the chunks. */
 public interface PoolMembership {
     /** For a standalone store. */
-    PoolMembership NONE = (_, _) -> new Alone(_ -> false);
+    PoolMembership NONE = (_, _) -> new Alone(_ -> false, _ -> BrokenBackups.Kind.LISTED);
 
     /** Called before each mark, with the pieces that are not roots. May fetch roots that only other members have. */
     Marking beforeMark(Set<ChunkId> expired, EndedJobPieces ended) throws IOException;
@@ -52,8 +53,10 @@ public interface PoolMembership {
      *
      * @param mayLack pieces of which it may have only a part, from the time of a pool: that part stays. It may block, and is asked
      *     only of the pieces of a client of whom something is missing
+     * @param kinds what it takes to give up a piece; asked of the same ones
      */
-    record Alone(Predicate<PieceHeader> mayLack) implements Marking {}
+    record Alone(Predicate<PieceHeader> mayLack, Function<PieceHeader, BrokenBackups.Kind> kinds)
+            implements Marking {}
 
     /** Not now: this member may not know all roots. */
     record Later(List<String> reasons) implements Marking {}

@@ -13,6 +13,9 @@ import java.util.stream.IntStream;
  * every node is read once.
  */
 public final class ReachableFrames {
+    /** Bounds the work that a client can cause with a long chain of nodes. */
+    private static final int MOST_PASSES = 32;
+
     private ReachableFrames() {}
 
     /** A store's frames by number. */
@@ -46,6 +49,39 @@ public final class ReachableFrames {
     /** The same for a walk that sees a small part of the store. */
     public static void from(int[] roots, Graph graph, FrameSet reached) throws IOException {
         walk(Arrays.stream(roots).iterator(), graph, reached::add);
+    }
+
+    /** A {@link Graph} that tells of the children which it leaves out. */
+    @FunctionalInterface
+    public interface GraphWithGaps {
+        /** As {@link Graph#children}; runs {@code missing} if there are more. */
+        int[] children(int frame, Runnable missing) throws IOException;
+    }
+
+    /**
+     * The roots below which a frame is missing, also those that share the node which names it. Reads every node at least twice: a
+     * pass goes up the numbers, as children are normally stored first. A root far above children that came later may be left out.
+     */
+    public static BitSet incomplete(BitSet roots, GraphWithGaps graph) throws IOException {
+        BitSet broken = new BitSet();
+        BitSet parents = new BitSet();
+        from(
+                roots,
+                frame -> {
+                    int[] children = graph.children(frame, () -> broken.set(frame));
+                    parents.set(frame, children.length > 0);
+                    return children;
+                },
+                new BitSet());
+        for (int pass = 0, known = 0; pass < MOST_PASSES && broken.cardinality() > known; pass++) {
+            known = broken.cardinality();
+            parents.andNot(broken);
+            for (int n = parents.nextSetBit(0); n >= 0; n = parents.nextSetBit(n + 1)) {
+                broken.set(n, Arrays.stream(graph.children(n, () -> {})).anyMatch(broken::get));
+            }
+        }
+        broken.and(roots);
+        return broken;
     }
 
     /** @param reach notes a frame, and says whether it was new */

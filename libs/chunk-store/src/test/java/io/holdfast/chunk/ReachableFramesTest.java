@@ -10,6 +10,24 @@ import org.junit.jupiter.api.Test;
 
 @Tag("slow")
 class ReachableFramesTest {
+    /** Roots 5 and 6 share node 2, whose child 7 came later and lacks a frame. Root 4 is whole. */
+    @Test
+    void everyRootAboveAMissingFrameIsIncomplete() throws IOException {
+        int[][] children = {{}, {0}, {0, 7}, {2}, {1}, {3}, {1, 2}, {0}};
+        BitSet roots = new BitSet();
+        roots.set(4, 7);
+        BitSet incomplete =
+                ReachableFrames.incomplete(
+                        roots,
+                        (frame, missing) -> {
+                            if (frame == 7) {
+                                missing.run();
+                            }
+                            return children[frame];
+                        });
+        assertThat(incomplete.stream()).containsExactly(5, 6);
+    }
+
     /**
      * Each node of a chain names many others beside the next one, so all of them wait at once. Whoever stores such a
      * tree must not end a server with it.

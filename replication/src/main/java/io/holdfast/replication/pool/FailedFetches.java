@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.PoolResource;
@@ -19,25 +20,13 @@ final class FailedFetches {
             ": the rest of its disk and index is kept for other clients. Free up space";
 
     private enum Kind {
-        LOST(
-                true,
-                "lacks chunks of %s, that neither the others nor the other site can supply. If they are permanently lost, expire such backups: holdfast expire --help"),
-        NO_ROOM(
-                true,
-                "has no space for its share of %s"
-                        + KEPT
-                        + "; or revoke the client, and expire such backups: holdfast expire --help"),
-        NOBODYS(
-                false,
-                "lacks chunks of %s, which no catalog lists. Nothing waits for it. To expire it: holdfast expire --client %s"),
+        LOST(true, "lacks chunks of %s, that neither the others nor the other site can supply. %s"),
+        NO_ROOM(true, "has no space for its share of %s" + KEPT + ", or revoke the client. %s"),
+        NOBODYS(false, "lacks chunks of %s, which no catalog lists. Nothing waits for it. %s"),
         ENDED(
                 false,
                 "lacks part of its share of %s, which is about to expire. Nothing waits for it"),
-        REVOKED(
-                false,
-                "has no space for its share of %s, which is revoked"
-                        + KEPT
-                        + ", or expire such backups: holdfast expire --help"),
+        REVOKED(false, "has no space for its share of %s, which is revoked" + KEPT + ". %s"),
         UNENDABLE(
                 false,
                 "has no space for its share of %s, which is revoked; a lock or a hold keeps that"
@@ -72,8 +61,8 @@ final class FailedFetches {
     private final Instant now;
     private final Set<ChunkId> givenUp;
     private final Set<ChunkId> noted = new HashSet<>();
-    private final Map<Kind, PieceHeader> first = new EnumMap<>(Kind.class);
-    private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+    private final Map<Kind, BrokenBackups> byKind = new EnumMap<>(Kind.class);
+    private final BrokenBackups withoutNodes = new BrokenBackups();
 
     FailedFetches(String self, StorageClusterStateView record, PoolResource pool, Instant now) {
         this.now = now;
@@ -86,6 +75,19 @@ final class FailedFetches {
     /** Nobody has given some of its frames. */
     void lacks(PieceHeader piece) {
         note(piece, record.counts(piece) ? Kind.LOST : Kind.NOBODYS);
+    }
+
+    /** Nobody has given one of its nodes, which stops all marks. */
+    void lacksNode(PieceHeader piece) {
+        withoutNodes.add(piece.record(), record.kind(piece, now));
+    }
+
+    /** Why no mark can be made, going on from the member's name. */
+    String ofLostNodes() {
+        return "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is garbage"
+                + (withoutNodes.isEmpty() ? "" : ": those of " + withoutNodes.which())
+                + ". To repair: holdfast verify --heal"
+                + (withoutNodes.isEmpty() ? "" : ". " + withoutNodes.remedy());
     }
 
     /** Its client has no space here. */
@@ -105,8 +107,12 @@ final class FailedFetches {
     private void note(PieceHeader piece, Kind why) {
         Kind kind = givenUp.contains(piece.id()) ? Kind.ENDED : why;
         if (noted.add(piece.id())) {
-            first.putIfAbsent(kind, piece);
-            counts.merge(kind, 1, Integer::sum);
+            byKind.computeIfAbsent(kind, _ -> new BrokenBackups())
+                    .add(
+                            piece.record(),
+                            why == Kind.NOBODYS
+                                    ? BrokenBackups.Kind.UNLISTED
+                                    : record.kind(piece, now));
         }
     }
 
@@ -131,29 +137,21 @@ final class FailedFetches {
     Summary told(boolean everybody, boolean leaverAnswers) {
         boolean parting = !pool.goal().members().containsAll(pool.members());
         boolean bars =
-                first.containsKey(Kind.LOST) && !everybody
-                        || first.containsKey(Kind.NO_ROOM) && (parting || pool.isJoining(self))
-                        || first.containsKey(Kind.REVOKED) && parting
-                        || first.containsKey(Kind.UNENDABLE) && parting && leaverAnswers;
+                byKind.containsKey(Kind.LOST) && !everybody
+                        || byKind.containsKey(Kind.NO_ROOM) && (parting || pool.isJoining(self))
+                        || byKind.containsKey(Kind.REVOKED) && parting
+                        || byKind.containsKey(Kind.UNENDABLE) && parting && leaverAnswers;
         return new Summary(
                 sentences(true), sentences(false), bars && !pool.state().equals("steady"));
     }
 
     private List<String> sentences(boolean hurting) {
-        return first.entrySet().stream()
+        return byKind.entrySet().stream()
                 .filter(one -> one.getKey().hurts == hurting)
-                .map(one -> sentence(one.getKey(), one.getValue()))
+                .map(one ->
+                        one.getKey()
+                                .sentence
+                                .formatted(one.getValue().which(), one.getValue().remedy()))
                 .toList();
-    }
-
-    private String sentence(Kind kind, PieceHeader piece) {
-        int count = counts.getOrDefault(kind, 1);
-        String client = piece.record().clientName();
-        String which =
-                (count > 1 ? count + " backups, first of backup " : "backup ")
-                        + piece.record().piece()
-                        + " of client "
-                        + client;
-        return kind.sentence.formatted(which, client);
     }
 }

@@ -230,7 +230,13 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     /** Why nothing may be swept, as far as was heard last. */
     public List<String> pins() {
-        return pool().map(pool -> PoolSyncStatus.unsettled(pool, withOwn(heard))).orElse(List.of());
+        RebalanceResult last = result;
+        List<String> pins = new ArrayList<>();
+        pool().ifPresent(pool -> pins.addAll(PoolSyncStatus.unsettled(pool, withOwn(heard))));
+        if (!pins.isEmpty() && last.isToRepeat()) {
+            last.trouble().forEach(why -> pins.add("this storage, which " + why));
+        }
+        return pins;
     }
 
     private Map<String, PoolSyncStatus> withOwn(Map<String, PoolSyncStatus> others) {
@@ -290,7 +296,9 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         if (known.isEmpty()) {
             return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
                     ? new Later(List.of("this storage has left its pool"))
-                    : new Alone(piece -> record.pool().isPresent() && mayLack(piece, over));
+                    : new Alone(
+                            piece -> record.pool().isPresent() && mayLack(piece, over),
+                            piece -> record.kind(piece, clock.instant()));
         }
         PoolResource pool = known.get();
         List<String> reasons = PoolSyncStatus.unsettled(pool, withOwn(listen(pool)));
@@ -329,7 +337,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                 lookAgain = true;
             }
             if (fetcher.lackingNodes > 0) {
-                return new Later(List.of("nodes of the pool that no member gives"));
+                return new Later(ofSelf(List.of(failed.ofLostNodes())));
             }
         } catch (RemoteException e) {
             return new Later(

@@ -178,6 +178,7 @@ final class RebalanceFetcher implements AutoCloseable {
     /** Of one client. */
     private void take(PoolMemberClient from, List<PieceHeader> pieces) throws IOException {
         takeSpace(0, 0);
+        Set<ChunkId> lost = new HashSet<>();
         from.nodes(
                 ids(pieces),
                 nodes -> {
@@ -185,9 +186,12 @@ final class RebalanceFetcher implements AutoCloseable {
                     List<ChunkId> lacked =
                             store.missing(session, nodes).stream().mapToObj(nodes::get).toList();
                     for (List<ChunkId> batch : Lists.partition(lacked, BATCH)) {
-                        lackingNodes += batch.size() - fetch(pieces.getFirst(), batch).size();
+                        Set<ChunkId> left = new HashSet<>(batch);
+                        fetch(pieces.getFirst(), batch).forEach(left::remove);
+                        noteLost(left, lost);
                     }
                 });
+        blame(from, ids(pieces), lost);
         for (PieceHeader piece : pieces) {
             if (!store.holds(piece.id())) {
 
@@ -207,6 +211,7 @@ final class RebalanceFetcher implements AutoCloseable {
         if (pieces.isEmpty()) {
             return;
         }
+        Set<ChunkId> lost = new HashSet<>();
         Consumer<List<ChunkId>> keeps =
                 ids -> ids.stream().mapToInt(frames::find).filter(n -> n >= 0).forEach(kept::add);
         from.nodes(
@@ -225,9 +230,32 @@ final class RebalanceFetcher implements AutoCloseable {
                                                 keeps.accept(
                                                         Frame.parse(frame, 0, frame.length)
                                                                 .children()));
-                        lackingNodes += left.size();
+                        noteLost(left, lost);
                     }
                 });
+        blame(from, pieces, lost);
+    }
+
+    /** Counts nodes that nobody gave, and keeps enough of them to name their backups. */
+    private void noteLost(Set<ChunkId> nodes, Set<ChunkId> lost) {
+        lackingNodes += nodes.size();
+        if (lost.size() < PoolMemberClient.MAX_NODES) {
+            lost.addAll(nodes);
+        }
+    }
+
+    /** Notes which of a member's pieces have one of the lost nodes. */
+    private void blame(PoolMemberClient from, List<ChunkId> pieces, Set<ChunkId> lost)
+            throws IOException {
+        for (ChunkId piece : lost.isEmpty() ? List.<ChunkId>of() : pieces) {
+            Set<ChunkId> own = new HashSet<>();
+            from.nodes(
+                    List.of(piece),
+                    nodes -> nodes.stream().filter(lost::contains).forEach(own::add));
+            if (!own.isEmpty()) {
+                from.piece(piece).ifPresent(failed::lacksNode);
+            }
+        }
     }
 
     /** Fetches this member's frames below a piece. @return whether it has them all; else the piece counts as failed */
@@ -273,6 +301,7 @@ final class RebalanceFetcher implements AutoCloseable {
 
     private void fetchBelow(PieceHeader piece) throws IOException {
         long before = lacking;
+        long nodesBefore = lackingNodes;
         MarkQueue waiting = new MarkQueue();
         FrameSet walked = new FrameSet();
         Set<ChunkId> lacked = new LinkedHashSet<>();
@@ -302,6 +331,9 @@ final class RebalanceFetcher implements AutoCloseable {
             } else {
                 children(piece, frames.id(waiting.next())).forEach(meet);
             }
+        }
+        if (lackingNodes > nodesBefore) {
+            failed.lacksNode(piece);
         }
         if (lacking == before) {
             seen.addAll(

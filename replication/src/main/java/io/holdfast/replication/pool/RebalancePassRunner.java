@@ -3,6 +3,7 @@ package io.holdfast.replication.pool;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameSet;
@@ -197,20 +198,25 @@ final class RebalancePassRunner {
         if (!walked.problem().isEmpty()) {
             return walked;
         }
-        long gone = 0;
+        Set<ChunkId> gone = new HashSet<>();
         for (ChunkId piece : everybody || parting ? proven : Set.<ChunkId>of()) {
-            gone += store.holds(piece) || failed.explains(piece) ? 0 : 1;
+            if (!store.holds(piece) && !failed.explains(piece)) {
+                gone.add(piece);
+            }
         }
-        if (gone > 0) {
+        if (!gone.isEmpty()) {
+            BrokenBackups backups = record.backupsOf(gone);
             return RebalanceResult.failed(
                     mark,
                     "lacks "
-                            + gone
+                            + gone.size()
                             + " of the backups that it should have"
+                            + (backups.isEmpty() ? "" : " (" + backups.which() + ")")
                             + (everybody
                                     ? ", as do the others. The other site sends them to a pool of new stores"
                                     : ". Start the members that do not answer")
-                            + "; else: holdfast verify --heal, and expire those that it still names: holdfast expire --help");
+                            + "; else: holdfast verify --heal"
+                            + (backups.isEmpty() ? "" : ". " + backups.remedy()));
         }
         everybody &= !fetcher.unheard;
         boolean leaverAnswers = !pool.goal().nodes().containsAll(answering);
@@ -348,10 +354,7 @@ final class RebalancePassRunner {
             }
         }
         if (fetcher.lackingNodes > 0) {
-            return RebalanceResult.failed(
-                    mark,
-                    "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is"
-                            + " garbage. See: holdfast verify --heal; and expire the backups that it still names: holdfast expire --help");
+            return RebalanceResult.failed(mark, failed.ofLostNodes());
         }
         return new RebalanceResult(
                 mark,

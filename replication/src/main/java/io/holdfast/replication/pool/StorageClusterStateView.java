@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.EndedJobPieces;
@@ -71,6 +72,24 @@ public interface StorageClusterStateView {
         return !givenUp().containsKey(piece.id())
                 && !ended().jobs().disown(piece.job(), piece.id())
                 && wordOn(piece) != PieceStatus.NOBODYS;
+    }
+
+    /** What it takes to give up a piece. Blocks as {@link #wordOn} does. */
+    default BrokenBackups.Kind kind(PieceHeader piece, Instant now) {
+        if (Ended.isLocked(piece.record(), now)) {
+            return BrokenBackups.Kind.LOCKED;
+        }
+        if (isHeld(piece)) {
+            return BrokenBackups.Kind.HELD;
+        }
+        return wordOn(piece) == PieceStatus.NOBODYS
+                ? BrokenBackups.Kind.UNLISTED
+                : BrokenBackups.Kind.LISTED;
+    }
+
+    /** The backups of those PIECE frames that the cluster state names. */
+    default BrokenBackups backupsOf(Set<ChunkId> pieces) {
+        return new BrokenBackups();
     }
 
     /** The budget that a fetch is charged to. Once a compromised client's flood is expired, its earlier backups count separately. */

@@ -1,5 +1,6 @@
 package io.holdfast.replication.ship;
 
+import io.holdfast.chunk.BrokenBackups;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -21,7 +22,7 @@ public record ShipReport(
     /** The maximum number of damaged frames in a report. */
     public static final int MAX_DAMAGE = 20;
 
-    private static final int MAX_TEXT = 500;
+    private static final int MAX_TEXT = BrokenBackups.MAX_CHARS;
 
     /** Of a node without a store, or without a peer for it. */
     public static final ShipReport NONE = new ShipReport(ShipStatus.CatchUp.NONE, List.of());

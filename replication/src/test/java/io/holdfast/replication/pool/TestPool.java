@@ -11,6 +11,7 @@ import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientVisibleFrames;
@@ -113,6 +114,7 @@ final class TestPool implements AutoCloseable {
 
     final Set<UUID> revoked = ConcurrentHashMap.newKeySet();
     final Set<ChunkId> held = ConcurrentHashMap.newKeySet();
+    private final Map<ChunkId, CatalogRecord> rows = new ConcurrentHashMap<>();
     final Map<ChunkId, UUID> givenUp = new ConcurrentHashMap<>();
 
     /** As the leader has it. */
@@ -297,6 +299,15 @@ final class TestPool implements AutoCloseable {
         @Override
         public Set<ChunkId> stored() {
             return Set.copyOf(stored);
+        }
+
+        @Override
+        public BrokenBackups backupsOf(Set<ChunkId> pieces) {
+            BrokenBackups backups = new BrokenBackups();
+            pieces.stream()
+                    .filter(rows::containsKey)
+                    .forEach(id -> backups.add(rows.get(id), BrokenBackups.Kind.LISTED));
+            return backups;
         }
 
         @Override
@@ -623,6 +634,7 @@ final class TestPool implements AutoCloseable {
             job.send(piece.below());
             assertThat(job.commit(piece)).isEmpty();
         }
+        rows.put(Frame.id(piece.header()), PieceHeader.parse(piece.header()).record());
         return Frame.id(piece.header());
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.Frame;
@@ -18,7 +19,6 @@ import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.GcStateMachine;
 import io.holdfast.chunk.gc.GcStepResult;
 import io.holdfast.chunk.gc.PartPieceRetention;
-import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
@@ -31,16 +31,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * Executes the decisions of {@code GcStateMachine} on a folder. Its monitor guards all frames' GC states, so a frame is never both
@@ -226,7 +224,11 @@ final class FolderGcExecutor {
             if (marking instanceof PoolMembership.Shared shared) {
                 reachShare(roots, shared, graph, reached);
             } else if (marking instanceof PoolMembership.Alone alone) {
-                keptParts.or(reachWhole(roots, alone.mayLack(), reached));
+                try {
+                    keptParts.or(reachWhole(roots, alone, order.storeMicros(), reached));
+                } catch (StoreException.Corrupt e) {
+                    throw refusal(e, roots, alone, order.storeMicros());
+                }
             } else {
                 throw new IllegalArgumentException("No mark is to be made: " + marking);
             }
@@ -267,16 +269,33 @@ final class FolderGcExecutor {
      *
      * @return the roots that need not be, and are still to be walked
      */
-    private BitSet reachWhole(BitSet roots, Predicate<PieceHeader> mayLack, BitSet reached)
+    private BitSet reachWhole(
+            BitSet roots, PoolMembership.Alone alone, long storeMicros, BitSet reached)
             throws IOException {
         BitSet before = (BitSet) reached.clone();
-        Map<UUID, String> lacking = lacking(roots, reached);
+        BitSet lacking = lacking(roots, reached);
         BitSet excused = new BitSet();
-        if (!lacking.isEmpty()) {
-            for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
-                PieceHeader piece = header(n);
-                excused.set(n, lacking.containsKey(piece.record().client()) && mayLack.test(piece));
+        if (lacking.isEmpty()) {
+            return excused;
+        }
+        Set<UUID> clients = new HashSet<>();
+        for (int n = lacking.nextSetBit(0); n >= 0; n = lacking.nextSetBit(n + 1)) {
+            clients.add(header(n).record().client());
+        }
+        BitSet unexpirable = new BitSet();
+        for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
+            PieceHeader piece = header(n);
+            boolean suspect = clients.contains(piece.record().client());
+            if (suspect && alone.mayLack().test(piece)) {
+                excused.set(n);
+            } else if (isLocked(piece, index.pack(n), storeMicros)
+                    || suspect && alone.kinds().apply(piece) == BrokenBackups.Kind.HELD) {
+                unexpirable.set(n);
             }
+        }
+        // No command would end the wait for these, and nothing is hidden below a chunk.
+        if (lacksOnlyData(unexpirable)) {
+            excused.or(unexpirable);
         }
         if (!excused.isEmpty()) {
             // Once more: a backup may have its nodes in common with one of these.
@@ -285,26 +304,71 @@ final class FolderGcExecutor {
             lacking = lacking(roots, reached);
         }
         if (!lacking.isEmpty()) {
-            throw new StoreException.Corrupt(lacking.values().iterator().next());
+            throw new StoreException.Corrupt(
+                    "Refused to mark: a backup lacks a chunk. See: holdfast verify --heal");
         }
         return excused;
     }
 
-    /** Walks below pieces. @return by client, a refusal that names the first of its pieces that lacks a frame */
-    private Map<UUID, String> lacking(BitSet roots, BitSet reached) throws IOException {
-        Map<UUID, String> lacking = new LinkedHashMap<>();
+    /** Walks below pieces. @return those below which it found a frame missing; of pieces that share a node, only the first */
+    private BitSet lacking(BitSet roots, BitSet reached) throws IOException {
+        BitSet lacking = new BitSet();
         for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
-            AtomicReference<ChunkId> missing = new AtomicReference<>();
-            ReachableFrames.from(n, frame -> children(frame, missing::set), reached);
-            if (missing.get() != null) {
-                CatalogRecord piece = header(n).record();
-                lacking.putIfAbsent(
-                        piece.client(),
-                        "Refused to mark: chunk %s is missing or damaged, and backup %s of client %s needs it. Repair it: holdfast verify --heal; or expire the backup: holdfast expire --help"
-                                .formatted(missing.get(), piece.piece(), piece.clientName()));
-            }
+            int root = n;
+            ReachableFrames.from(n, frame -> children(frame, _ -> lacking.set(root)), reached);
         }
         return lacking;
+    }
+
+    /** Whether all that is missing below some pieces is damaged data, as the index tells. */
+    private boolean lacksOnlyData(BitSet roots) throws IOException {
+        AtomicBoolean onlyData = new AtomicBoolean(true);
+        Consumer<ChunkId> missing =
+                id -> {
+                    int place = index.place(id);
+                    if (place < 0 || index.kind(place) != FrameKind.DATA) {
+                        onlyData.set(false);
+                    }
+                };
+        ReachableFrames.from(roots, frame -> children(frame, missing), new BitSet());
+        return onlyData.get();
+    }
+
+    private BrokenBackups.Kind kind(int root, PoolMembership.Alone alone, long storeMicros)
+            throws IOException {
+        PieceHeader piece = header(root);
+        return isLocked(piece, index.pack(root), storeMicros)
+                ? BrokenBackups.Kind.LOCKED
+                : alone.kinds().apply(piece);
+    }
+
+    /** Names every root that lacks a frame, for a mark that has failed. */
+    private StoreException.Corrupt refusal(
+            StoreException.Corrupt cause,
+            BitSet roots,
+            PoolMembership.Alone alone,
+            long storeMicros)
+            throws IOException {
+        BitSet broken =
+                ReachableFrames.incomplete(
+                        roots,
+                        (frame, missing) -> {
+                            try {
+                                return children(frame, _ -> missing.run());
+                            } catch (StoreException.Corrupt | StoreException.Missing _) {
+                                missing.run();
+                                return new int[0];
+                            }
+                        });
+        BrokenBackups backups = new BrokenBackups();
+        for (int n = broken.nextSetBit(0); n >= 0; n = broken.nextSetBit(n + 1)) {
+            backups.add(header(n).record(), kind(n, alone, storeMicros));
+        }
+        return backups.isEmpty()
+                ? cause
+                : new StoreException.Corrupt(
+                        "Refused to mark: chunks of %s are missing or damaged. To repair: holdfast verify --heal. %s"
+                                .formatted(backups.which(), backups.remedy()));
     }
 
     private PieceHeader header(int number) throws IOException {

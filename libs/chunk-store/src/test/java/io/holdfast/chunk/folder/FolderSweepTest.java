@@ -386,8 +386,11 @@ class FolderSweepTest {
         byte[] bytes = Files.readAllBytes(file);
         bytes[(int) node.after().offset() - 5] ^= 1;
         Files.write(file, bytes);
+        // The mark itself finds the damage.
         assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobPieces.NONE))
-                .isInstanceOf(StoreException.Corrupt.class);
+                .isInstanceOf(StoreException.Corrupt.class)
+                .hasMessageEndingWith(
+                        "holdfast expire " + PieceHeader.parse(frames.getLast()).record().piece());
         assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(StoreException.Corrupt.class);
         assertThat(sweep()).isInstanceOf(GcEffect.Wait.class);

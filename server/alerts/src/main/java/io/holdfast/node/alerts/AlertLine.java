@@ -77,11 +77,16 @@ record AlertLine(String kind, String subject, String what, String next) {
     private static final Pattern QUOTE = Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
 
     private static final int MOST_CHARS = 500;
+
+    /** Their text may end in a command with the ids of 30 backups, which must not be cut. */
+    private static final Set<String> LISTING = Set.of("damage", "deletion-fails", "pool-member");
+
+    private static final int MOST_LISTING_CHARS = 2_200;
     private static final Pattern LINK = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");
 
     AlertLine {
         subject = harmless(subject);
-        what = harmless(what);
+        what = harmless(what, LISTING.contains(kind) ? MOST_LISTING_CHARS : MOST_CHARS);
         next = harmless(next);
     }
 
@@ -96,8 +101,12 @@ record AlertLine(String kind, String subject, String what, String next) {
     }
 
     static String harmless(String text) {
+        return harmless(text, MOST_CHARS);
+    }
+
+    private static String harmless(String text, int most) {
         String line = LINK.matcher(text).replaceAll("[$0]").replace('<', '‹').replace('>', '›');
-        return LogSanitizer.of(line, MOST_CHARS);
+        return LogSanitizer.of(line, most);
     }
 
     /** Without a word that a client has chosen: a mail filter drops a whole message for one. */

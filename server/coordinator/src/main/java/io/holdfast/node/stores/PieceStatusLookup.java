@@ -3,6 +3,7 @@ package io.holdfast.node.stores;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.WeakMemoizer;
@@ -80,6 +81,22 @@ final class PieceStatusLookup {
                                 .isPresent())
                 .flatMap(job -> job.pieceHeader().stream())
                 .collect(Collectors.toSet());
+    }
+
+    static BrokenBackups backupsOf(ClusterState state, Set<ChunkId> pieces, Instant now) {
+        BrokenBackups backups = new BrokenBackups();
+        state.jobs().stream()
+                .filter(job -> job.pieceHeader().filter(pieces::contains).isPresent())
+                .flatMap(job -> job.row().stream())
+                .forEach(row ->
+                        backups.add(
+                                row,
+                                StorageClusterStateView.Ended.isLocked(row, now)
+                                        ? BrokenBackups.Kind.LOCKED
+                                        : state.holdOn(row.piece(), row.client()).isPresent()
+                                                ? BrokenBackups.Kind.HELD
+                                                : BrokenBackups.Kind.LISTED));
+        return backups;
     }
 
     Map<ChunkId, UUID> givenUp(ClusterState state) {

@@ -3,6 +3,7 @@ package io.holdfast.node.stores;
 import io.grpc.Channel;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameRepairer;
@@ -252,6 +253,11 @@ public final class PoolMemberRunner
     @Override
     public boolean isHeld(PieceHeader piece) {
         return record.get().holdOn(piece.record().piece(), piece.record().client()).isPresent();
+    }
+
+    @Override
+    public BrokenBackups backupsOf(Set<ChunkId> pieces) {
+        return PieceStatusLookup.backupsOf(record.get(), pieces, clock.instant());
     }
 
     @Override

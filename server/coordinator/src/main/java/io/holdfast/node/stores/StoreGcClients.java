@@ -3,8 +3,10 @@ package io.holdfast.node.stores;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobPieces;
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
@@ -329,7 +331,14 @@ public final class StoreGcClients {
         return new GcClient.Work(
                 said.run(),
                 AgentReportTruncator.line(said.outcome()),
-                said.reasons().stream().limit(MAX_REASONS).map(AgentReportTruncator::line).toList(),
+                // A single reason may end in a command with many ids.
+                said.reasons().size() == 1
+                        ? List.of(
+                                LogSanitizer.of(said.reasons().getFirst(), BrokenBackups.MAX_CHARS))
+                        : said.reasons().stream()
+                                .limit(MAX_REASONS)
+                                .map(AgentReportTruncator::line)
+                                .toList(),
                 AgentReportTruncator.count(said.frames()),
                 AgentReportTruncator.count(said.bytes()));
     }

@@ -23,6 +23,11 @@ class StoreGcClientsTest {
         assertThat(brief.outcome()).doesNotContain("\n").hasSizeLessThan(400);
         assertThat(String.join("", brief.reasons())).doesNotContain("\n").hasSizeLessThan(8_000);
 
+        var single = new GcClient.Work(run, "FAILED", List.of(large), 0, 0);
+        assertThat(StoreGcClients.brief(single).reasons().getFirst())
+                .doesNotContain("\n")
+                .hasSizeBetween(2_000, 2_100);
+
         var usual = new GcClient.Work(run, "WAITS", List.of("pinned by a job"), 3, 4);
         assertThat(StoreGcClients.brief(usual)).isEqualTo(usual);
     }

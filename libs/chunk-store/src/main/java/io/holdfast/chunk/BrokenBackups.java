@@ -1,0 +1,101 @@
+package io.holdfast.chunk;
+
+import io.holdfast.standard.CatalogRecord;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Names backups that lack frames, and the commands that give them up. An expiry takes effect after a week, so all are named at
+ * once. Not thread-safe.
+ */
+public final class BrokenBackups {
+    /** The longest message that holds {@link #which} and {@link #remedy}; who passes one on must not cut it below this. */
+    public static final int MAX_CHARS = 2_000;
+
+    private static final int MOST_IDS = 30;
+    private static final int MOST_OTHERS = 2;
+
+    /** What it takes to give a backup up. */
+    public enum Kind {
+        LISTED,
+        /** No catalog has it, so {@code expire} does not know its id. */
+        UNLISTED,
+        HELD,
+        LOCKED
+    }
+
+    private record Broken(CatalogRecord row, Kind kind) {}
+
+    private final Map<UUID, Broken> all = new LinkedHashMap<>();
+
+    /** Adds a backup, once. */
+    public void add(CatalogRecord backup, Kind kind) {
+        all.putIfAbsent(backup.piece(), new Broken(backup, kind));
+    }
+
+    public boolean isEmpty() {
+        return all.isEmpty();
+    }
+
+    /** The first of them with its client, and their number. Not for none. */
+    public String which() {
+        CatalogRecord first = all.values().iterator().next().row;
+        return (all.size() > 1 ? all.size() + " backups, first of backup " : "backup ")
+                + first.piece()
+                + " of client "
+                + first.clientName();
+    }
+
+    /** Sentences with the commands to type; the last has no full stop. */
+    public String remedy() {
+        List<String> sentences = new ArrayList<>();
+        List<String> locked = of(Kind.LOCKED, CatalogRecord::clientName);
+        if (!locked.isEmpty()) {
+            sentences.add(
+                    "Locked backups of client %s cannot be given up before their lock ends"
+                            .formatted(joined(locked, MOST_OTHERS, ", ")));
+        }
+        List<String> held = of(Kind.HELD, CatalogRecord::clientName);
+        if (!held.isEmpty()) {
+            sentences.add(
+                    "Held backups of client %s cannot be given up before their release: holdfast hold list"
+                            .formatted(joined(held, MOST_OTHERS, ", ")));
+        }
+        List<String> unlisted =
+                of(Kind.UNLISTED, row -> "holdfast expire --client " + row.clientName());
+        if (!unlisted.isEmpty()) {
+            sentences.add(
+                    "To give up what no catalog lists: " + joined(unlisted, MOST_OTHERS, "; "));
+        }
+        List<String> ids = of(Kind.LISTED, row -> row.piece().toString());
+        if (!ids.isEmpty()) {
+            sentences.add(
+                    "To give up %s, after the undo period: holdfast expire %s"
+                            .formatted(
+                                    ids.size() > MOST_IDS
+                                            ? "the first "
+                                                    + MOST_IDS
+                                                    + " (holdfast verify lists all)"
+                                            : ids.size() > 1 ? "these backups" : "the backup",
+                                    joined(ids, MOST_IDS, " ")));
+        }
+        return String.join(". ", sentences);
+    }
+
+    private List<String> of(Kind kind, Function<CatalogRecord, String> word) {
+        return all.values().stream()
+                .filter(one -> one.kind == kind)
+                .map(one -> word.apply(one.row))
+                .distinct()
+                .toList();
+    }
+
+    private static String joined(List<String> words, int most, String between) {
+        return words.stream().limit(most).collect(Collectors.joining(between));
+    }
+}
