@@ -3,6 +3,7 @@ package io.holdfast.node.retention;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.node.stores.StoreGcClients.Response;
@@ -68,7 +69,20 @@ final class GcPreconditions {
     }
 
     OptionalLong skew(ClusterState state, List<Response> seen) {
-        return StoreGcClients.skewMillis(seen, abandoned(state).map(AbandonedSite::site));
+        return StoreGcClients.skewMillis(
+                seen.stream()
+                        .filter(one -> one.reachable() || !isTakenOut(state, one.store()))
+                        .toList(),
+                abandoned(state).map(AbandonedSite::site));
+    }
+
+    /** A lost member leaves once the backups that only it had have expired, so expiry cannot wait for its clock. */
+    private static boolean isTakenOut(ClusterState state, StoreGcClients.Store store) {
+        return PoolQueries.at(state, store.name())
+                .filter(pool ->
+                        pool.goal().members().stream()
+                                .noneMatch(member -> member.endpoint().equals(store.endpoint())))
+                .isPresent();
     }
 
     /** A site that was declared lost counts as lost here once the delay is over: it may still be heard, and ends it. */
