@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.UUID;
  * @param storages the nodes, of both sites, that are to serve as its storage together: see {@link PoolResource}. A site of which
  *     none is named stays as it is
  * @param moveRate bytes that each of them may fetch from the others within a second
+ * @param rebuildAfter how long one of them may be away before the others rebuild its share; empty for never
  */
 public record DeviceResource(
         String name,
@@ -26,9 +28,30 @@ public record DeviceResource(
         Endpoint storage,
         String location,
         List<String> storages,
-        long moveRate) {
+        long moveRate,
+        Optional<Duration> rebuildAfter) {
     /** The usual {@link #moveRate}. */
     public static final long MOVE_RATE = 50_000_000;
+
+    /** The usual {@link #rebuildAfter}: long enough to repair a machine. */
+    public static final Duration REBUILD_AFTER = Duration.ofDays(1);
+
+    /** Key of {@link #rebuildAfter}. */
+    public static final String REBUILD_AFTER_FIELD = "rebuildAfter";
+
+    private static final String NEVER = "never";
+    private static final Duration LEAST_ABSENCE = Duration.ofSeconds(10);
+
+    /** With the usual {@link #rebuildAfter}. */
+    public DeviceResource(
+            String name,
+            String ip,
+            Endpoint storage,
+            String location,
+            List<String> storages,
+            long moveRate) {
+        this(name, ip, storage, location, storages, moveRate, Optional.of(REBUILD_AFTER));
+    }
 
     /** A device without a pool. */
     public DeviceResource(String name, String ip, Endpoint storage, String location) {
@@ -89,7 +112,29 @@ public record DeviceResource(
                         .orElse(List.of()),
                 info.optional("moveRate")
                         .map(text -> info.parse("moveRate", text, ByteSize::parseRate))
-                        .orElse(MOVE_RATE));
+                        .orElse(MOVE_RATE),
+                info.optional(REBUILD_AFTER_FIELD)
+                        .map(text -> info.parse(REBUILD_AFTER_FIELD, text, DeviceResource::absence))
+                        .orElse(Optional.of(REBUILD_AFTER)));
+    }
+
+    private static Optional<Duration> absence(String text) {
+        if (text.strip().equalsIgnoreCase(NEVER)) {
+            return Optional.empty();
+        }
+        var refusal =
+                new FormatException(
+                        "time", text, 0, "a time of at least 10s, as in 12h or 3d; or never");
+        Duration time;
+        try {
+            time = TimeSpan.parse(text);
+        } catch (FormatException _) {
+            throw refusal;
+        }
+        if (time.compareTo(LEAST_ABSENCE) < 0) {
+            throw refusal;
+        }
+        return Optional.of(time);
     }
 
     /** The resource of this view. */
@@ -102,6 +147,9 @@ public record DeviceResource(
         }
         if (moveRate != MOVE_RATE) {
             info.put("moveRate", ByteSize.of(moveRate));
+        }
+        if (!rebuildAfter.equals(Optional.of(REBUILD_AFTER))) {
+            info.put(REBUILD_AFTER_FIELD, rebuildAfter.map(TimeSpan::of).orElse(NEVER));
         }
         return ResourceInfo.resource(id, Resource.Type.DEVICE, name, info);
     }

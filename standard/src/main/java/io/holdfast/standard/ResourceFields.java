@@ -39,7 +39,13 @@ public final class ResourceFields {
                             List.of("schedule", "policy", "device", "standInsOnly")),
                     Map.entry(
                             Resource.Type.DEVICE,
-                            List.of("ip", "storage", "location", "storages", "moveRate")),
+                            List.of(
+                                    "ip",
+                                    "storage",
+                                    "location",
+                                    "storages",
+                                    "moveRate",
+                                    DeviceResource.REBUILD_AFTER_FIELD)),
                     Map.entry(Resource.Type.SCHEDULE, ScheduleResource.FIELDS),
                     Map.entry(
                             Resource.Type.POLICY,

@@ -4,6 +4,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.PoolMap;
@@ -26,7 +27,8 @@ import picocli.CommandLine.Option;
         name = "pool",
         description = {
             "Show the pools of storages: their members, each one's share, and whether chunks are moving.",
-            "To make or change one: holdfast device set NAME --storages l1,l2,l4"
+            "To make or change one: holdfast device set NAME --storages l1,l2,l4",
+            "For a member that is away, it says when the others rebuild its share, or why they cannot. To set the time: holdfast device set NAME --rebuild-after 12h"
         },
         footer = {"", "Example: holdfast storage pool --wait 3600"})
 final class PoolCommand extends ApiCommand {
@@ -51,13 +53,23 @@ final class PoolCommand extends ApiCommand {
      * @param state {@code steady}, {@code moving} or {@code draining}
      * @param version of the map by which chunks are sent
      * @param openBackups while it is draining: the oldest ones, which may still send to a member that leaves
+     * @param absent the members that do not answer, and evicted ones that the device still names
      */
     record Shown(
             String storage,
             String state,
             long version,
             List<Member> members,
-            List<OpenBackup> openBackups) {}
+            List<OpenBackup> openBackups,
+            List<Absent> absent) {}
+
+    /**
+     * A member that is or was away.
+     *
+     * @param rebuild {@code waiting}, {@code blocked}, {@code evicted} or {@code returned}
+     * @param advice what happens next, and what to type
+     */
+    record Absent(String node, Moment since, String rebuild, String advice) {}
 
     /** A backup that has not ended. */
     record OpenBackup(UUID job, String client, Moment started) {}
@@ -88,9 +100,17 @@ final class PoolCommand extends ApiCommand {
             pools = pools(cluster);
         }
         StatusView status = cluster.read(api -> api.status());
+        Map<Endpoint, List<AbsentMember>> absent = absent(cluster);
         List<Shown> shown =
                 pools.stream()
-                        .map(pool -> shown(pool, status.stores(), openBackups(pool, cluster)))
+                        .map(pool ->
+                                shown(
+                                        pool,
+                                        status.stores(),
+                                        openBackups(pool, cluster),
+                                        absent.getOrDefault(pool.storage(), List.of()).stream()
+                                                .map(one -> shown(one, status.needs()))
+                                                .toList()))
                         .toList();
         output.result(
                 shown,
@@ -104,6 +124,28 @@ final class PoolCommand extends ApiCommand {
         return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
                 .map(view -> PoolResource.of(view.toResource()))
                 .toList();
+    }
+
+    private static Map<Endpoint, List<AbsentMember>> absent(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
+                .collect(
+                        Collectors.toMap(
+                                view -> Endpoint.parse(view.name()),
+                                view -> AbsentMember.of(view.toResource())));
+    }
+
+    private static Absent shown(AbsentMember member, List<StatusView.Need> needs) {
+        return new Absent(
+                member.node(),
+                Moment.of(TimeUnit.SECONDS.toMicros(member.since().getEpochSecond())),
+                member.state().word(),
+                needs.stream()
+                        .filter(need ->
+                                need.kind().equals("pool-member")
+                                        && need.subject().equals("node " + member.node()))
+                        .map(StatusView.Need::line)
+                        .findFirst()
+                        .orElse("Pool member " + member.node() + " is away; see: holdfast status"));
     }
 
     private static List<OpenBackup> openBackups(PoolResource pool, ClusterClient cluster) {
@@ -141,10 +183,17 @@ final class PoolCommand extends ApiCommand {
                 served.add(Set.of(node.node()));
             }
         }
+        Set<String> evicted =
+                absent(cluster).values().stream()
+                        .flatMap(List::stream)
+                        .filter(AbsentMember::isEvicted)
+                        .map(AbsentMember::node)
+                        .collect(Collectors.toSet());
         return devices(cluster).stream()
                 .allMatch(device ->
                         served.containsAll(
                                 device.storages().stream()
+                                        .filter(node -> !evicted.contains(node))
                                         .collect(
                                                 Collectors.groupingBy(
                                                         node ->
@@ -158,7 +207,11 @@ final class PoolCommand extends ApiCommand {
         return Endpoint.parse(endpoint).host();
     }
 
-    static Shown shown(PoolResource pool, List<StatusView.Store> stores, List<OpenBackup> open) {
+    static Shown shown(
+            PoolResource pool,
+            List<StatusView.Store> stores,
+            List<OpenBackup> open,
+            List<Absent> absent) {
         List<Member> members = new ArrayList<>();
         for (PoolMap.Member member : pool.members()) {
             String node = member.node();
@@ -184,7 +237,12 @@ final class PoolCommand extends ApiCommand {
                             store.freeBytes()));
         }
         return new Shown(
-                pool.storage().toString(), pool.state(), pool.map().version(), members, open);
+                pool.storage().toString(),
+                pool.state(),
+                pool.map().version(),
+                members,
+                open,
+                absent);
     }
 
     static String text(List<Shown> pools) {
@@ -215,9 +273,15 @@ final class PoolCommand extends ApiCommand {
                                                 one.client(),
                                                 CliFormat.time(one.started())))
                         .toList();
+        String text =
+                table
+                        + pools.stream()
+                                .flatMap(pool -> pool.absent().stream())
+                                .map(one -> "\n" + one.advice())
+                                .collect(Collectors.joining());
         return open.isEmpty()
-                ? table.toString()
-                : table
+                ? text
+                : text
                         + "\nA member leaves when the backups that may send to it have ended. The oldest that are open:\n"
                         + String.join("\n", open)
                         + "\nTo end one: holdfast jobs ID --cancel";

@@ -11,7 +11,9 @@ class PoolCommandTest {
     private static String text(List<PoolCommand.OpenBackup> open) {
         var member = new PoolCommand.Member("l5", "local", "l5:7000", "leaving", 0, true, 1, 1);
         return PoolCommand.text(
-                List.of(new PoolCommand.Shown("l1:7000", "draining", 2, List.of(member), open)));
+                List.of(
+                        new PoolCommand.Shown(
+                                "l1:7000", "draining", 2, List.of(member), open, List.of())));
     }
 
     @Test

@@ -97,7 +97,7 @@ public final class LeaderBackgroundTasks
     private final List<Thread> threads = new ArrayList<>();
     private IdleBackoff backoff = new IdleBackoff(System::nanoTime);
     private Runnable garbage = () -> {};
-    private Runnable pools = () -> {};
+    private Supplier<Runnable> pools = () -> () -> {};
     private Runnable successors = () -> {};
     private Supplier<Runnable> history = () -> () -> {};
     private Supplier<Runnable> groups = () -> () -> {};
@@ -171,9 +171,9 @@ public final class LeaderBackgroundTasks
         garbage = round;
     }
 
-    /** Sets the task that reconciles storage pools. Call before starting. */
-    void keepsPools(Runnable round) {
-        pools = round;
+    /** Sets the factory of pool reconcilers, one per leadership. Call before starting. */
+    void keepsPools(Supplier<Runnable> rounds) {
+        pools = rounds;
     }
 
     /** Sets the factory of history writers, one per leadership. Call before starting. */
@@ -333,7 +333,7 @@ public final class LeaderBackgroundTasks
         loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
         loop("indexing", CALM, indexing);
         loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
-        loop("pools", Duration.ofSeconds(1), pools);
+        loop("pools", Duration.ofSeconds(1), Duration.ofSeconds(5), pools.get());
         loop("successors", SLOW, this::takeUp);
         loop("group-restores", SLOW, Duration.ofSeconds(5), groups.get());
         loop("history", Duration.ofSeconds(2), history.get());

@@ -75,6 +75,7 @@ import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.node.stores.DiskSpaceMonitor;
 import io.holdfast.node.stores.PoolReconciler;
+import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.node.stores.StoreReplicationService;
 import io.holdfast.node.view.ClusterEventLogger;
 import io.holdfast.node.view.HealthChecks.Fact;
@@ -376,7 +377,11 @@ final class NodeServer implements AutoCloseable {
                         own(ClockJumpDetector.start(config.data().resolve("clock"), clock)),
                         clock);
         services.collects(gc::round);
-        services.keepsPools(PoolReconciler.byGrid(log, peers)::round);
+        StoreGcClients stores = new StoreGcClients(config.node(), log, peers, clock);
+        services.keepsPools(() ->
+                PoolReconciler.byGrid(
+                                log, peers, new AbsentMemberMonitor(watch, peers, stores, clock))
+                        ::round);
         SiteSwitchService operations =
                 new SiteSwitchService(
                         config.node(),

@@ -18,6 +18,7 @@ import io.holdfast.node.view.BackupMarkHealthChecks;
 import io.holdfast.node.view.GroupRestoreHealthChecks;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.view.PoolHealthChecks;
 import io.holdfast.node.view.SpaceHealthChecks;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.HostHealthReport;
@@ -123,6 +124,7 @@ public final class HealthCollector {
             report.damage().forEach(d -> facts.add(new Fact.Damage(where, d)));
             report.notes().forEach(d -> facts.add(new Fact.Damage(where, d)));
         }
+        facts.addAll(PoolHealthChecks.facts(StateQueries.in(state)));
         others.get().stream()
                 .filter(f -> !(f instanceof Fact.Unanswered silent) || isNews(silent))
                 .forEach(facts::add);

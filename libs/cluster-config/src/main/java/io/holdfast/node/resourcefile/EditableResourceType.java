@@ -108,7 +108,11 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "moveRate",
                     "SIZE",
-                    "Rebalancing rate limit per pool member, per second. Default: 50MB.")),
+                    "Rebalancing rate limit per pool member, per second. Default: 50MB."),
+            ResourceField.optional(
+                    "rebuildAfter",
+                    "TIME",
+                    "How long a pool member may be away before the others rebuild its share from the other site, as in 12h; or never. Default: 1d.")),
     /** Which backups there are. */
     CATALOG(
             Resource.Type.CATALOG,

@@ -74,6 +74,7 @@ public record ActionItem(String text, String button, String page) {
                     "device-elsewhere",
                     "disk",
                     "index",
+                    "pool-member",
                     "storage-lost",
                     "record-not-copied" ->
                     new ActionItem(text, "See the storage", "/storage");

@@ -5,6 +5,7 @@ import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.AlertTimes;
+import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
@@ -72,7 +73,9 @@ public final class MixedVersionGuard {
             // A leader of 0.2 would announce the key of the last report as a resolved problem.
             return Optional.of(new Release(0, 3, 0));
         }
-        if (resource.type() == Resource.Type.LINK) {
+        if (resource.type() == Resource.Type.LINK
+                || resource.type() == Resource.Type.DEVICE
+                        && resource.info().containsKey(DeviceResource.REBUILD_AFTER_FIELD)) {
             return Optional.of(new Release(0, 3, 0));
         }
         if (resource.type() == Resource.Type.CLIENT && !ClientNames.former(resource).isEmpty()) {

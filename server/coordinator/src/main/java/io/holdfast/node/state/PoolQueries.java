@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DerivedValueCache;
+import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.NodeAddress;
@@ -35,6 +36,13 @@ public final class PoolQueries {
     /** The pool that serves in the name of an address at its site. */
     public static Optional<PoolResource> at(ClusterState state, Endpoint storage) {
         return of(state).stream().filter(pool -> pool.storage().equals(storage)).findFirst();
+    }
+
+    /** The members of a pool that the leader has recorded as absent. */
+    public static List<AbsentMember> absent(ClusterState state, PoolResource pool) {
+        return state.resource(Resource.Type.POOL, pool.storage().toString())
+                .map(stored -> AbsentMember.of(stored.resource()))
+                .orElse(List.of());
     }
 
     /** The map by which that address is sent to; empty while the storage there is all there is. */

@@ -5,10 +5,12 @@ import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.pool.PoolRebuildRules;
 import io.holdfast.replication.pool.PoolSyncStatus;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.PoolMap;
@@ -21,10 +23,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reconciles the pools with their devices' configuration, one step in each round. Runs on the active leader, and keeps nothing. */
+/**
+ * Reconciles the pools with their devices' configuration, one step in each round. It never edits a device: an evicted member stays
+ * named there, and is recorded with its pool. Runs on the active leader, and keeps nothing.
+ */
 public final class PoolReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(PoolReconciler.class);
 
@@ -34,23 +40,39 @@ public final class PoolReconciler {
         Map<String, PoolSyncStatus> ask(PoolResource pool) throws IOException;
     }
 
+    /** Finds a pool's absent members. */
+    public interface Absences {
+        /** As they are to be recorded from now on, among those that the device names. Blocks. */
+        List<AbsentMember> of(
+                StateQueries lookup,
+                DeviceResource device,
+                PoolResource pool,
+                List<PoolMap.Member> named)
+                throws IOException, InterruptedException;
+    }
+
     private final RaftClusterStateStore log;
+    private final Absences absences;
     private final PoolMap.Placer placer;
     private final Census census;
 
-    public PoolReconciler(RaftClusterStateStore log, PoolMap.Placer placer, Census census) {
+    public PoolReconciler(
+            RaftClusterStateStore log, PoolMap.Placer placer, Census census, Absences absences) {
+        this.absences = absences;
         this.log = log;
         this.placer = placer;
         this.census = census;
     }
 
     /** With Ignite's affinity function, which is loaded when a pool first changes, and the members' grid. */
-    public static PoolReconciler byGrid(RaftClusterStateStore log, NodeRpcClients peers) {
+    public static PoolReconciler byGrid(
+            RaftClusterStateStore log, NodeRpcClients peers, Absences absences) {
         return new PoolReconciler(
                 log,
                 PoolReconciler::place,
                 // No step is taken unless all of them answer, so any one can be asked.
-                pool -> peers.member(pool.goal().members().getFirst().endpoint()).census());
+                pool -> peers.member(pool.goal().members().getFirst().endpoint()).census(),
+                absences);
     }
 
     private static List<Integer> place(List<String> nodes) {
@@ -65,9 +87,13 @@ public final class PoolReconciler {
         StateQueries lookup = StateQueries.in(log.state());
         for (DeviceResource device : lookup.devices()) {
             try {
-                PoolQueries.wished(lookup, device)
-                        .forEach((name, members) -> wish(lookup, name, members));
-            } catch (ApiException e) {
+                for (var wished : PoolQueries.wished(lookup, device).entrySet()) {
+                    wish(lookup, device, wished.getKey(), wished.getValue());
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            } catch (IOException | ApiException e) {
                 LOG.debug("The pool of device {} is unchanged: {}", device.name(), e.getMessage());
             } catch (UncheckedIOException e) {
                 LOG.warn("The pool of device {} cannot change: {}", device.name(), e.getMessage());
@@ -77,7 +103,11 @@ public final class PoolReconciler {
         for (PoolResource pool : PoolQueries.of(state)) {
             try {
                 if (!pool.state().equals("steady")) {
-                    write(state, pool, PoolSyncStatus.next(pool, census.ask(pool)));
+                    write(
+                            state,
+                            pool,
+                            PoolSyncStatus.next(pool, census.ask(pool)),
+                            PoolQueries.absent(state, pool));
                 }
             } catch (IOException | ApiException e) {
                 LOG.info("The pool at {} continues later: {}", pool.storage(), e.getMessage());
@@ -85,32 +115,46 @@ public final class PoolReconciler {
         }
     }
 
-    private void wish(StateQueries lookup, Endpoint name, List<PoolMap.Member> members) {
+    private void wish(
+            StateQueries lookup, DeviceResource device, Endpoint name, List<PoolMap.Member> named)
+            throws IOException, InterruptedException {
         PoolResource pool =
                 PoolQueries.at(lookup.state(), name)
                         .orElseGet(() ->
                                 PoolResource.of(
                                         new PoolMap.Member(
                                                 NodeRpcClients.nodeAt(lookup.mbr(), name), name)));
-        write(lookup.state(), pool, pool.wish(members, placer));
+        List<AbsentMember> absent = absences.of(lookup, device, pool, named);
+        write(
+                lookup.state(),
+                pool,
+                pool.wish(PoolRebuildRules.goal(pool, named, absent), placer),
+                absent);
     }
 
     /** In the place of the very version that it was made from. */
-    private void write(ClusterState state, PoolResource before, PoolResource next) {
-        if (next.equals(before)) {
+    private void write(
+            ClusterState state, PoolResource before, PoolResource next, List<AbsentMember> absent) {
+        if (next.equals(before) && absent.equals(PoolQueries.absent(state, before))) {
             return;
         }
         Optional<VersionedResource> old =
                 state.resource(Resource.Type.POOL, next.storage().toString());
         log.submit(
                 new StateCommand.PutResource(
-                        next.toResource(
-                                old.map(one -> one.resource().id()).orElseGet(UUID::randomUUID)),
+                        AbsentMember.addTo(
+                                next.toResource(
+                                        old.map(one -> one.resource().id())
+                                                .orElseGet(UUID::randomUUID)),
+                                absent),
                         old.map(VersionedResource::version).orElse(StateCommand.NEW)));
         LOG.info(
-                "The pool at {} is {}, with {} as its goal",
+                "The pool at {} is {}, with {} as its goal{}",
                 next.storage(),
                 next.state(),
-                next.goal());
+                next.goal(),
+                absent.stream()
+                        .map(one -> "; %s is absent, %s".formatted(one.node(), one.state().word()))
+                        .collect(Collectors.joining()));
     }
 }

@@ -12,6 +12,7 @@ import io.holdfast.node.state.ClientNames;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -199,6 +200,10 @@ public final class HealthChecks {
 
         /** Damage in the stores of a site, in words. */
         record Damage(Site site, String what) implements Fact {}
+
+        /** A pool member that is or was away, the device that names it, and whether its pool still has it. */
+        record MemberAbsent(AbsentMember member, DeviceResource device, boolean inPool)
+                implements Fact {}
 
         /** A catalog row that could not be applied, in words. */
         record SetAside(String what) implements Fact {}
@@ -391,6 +396,7 @@ public final class HealthChecks {
                                         "store of site " + f.site().word(),
                                         "Store of site " + f.site().word() + ": " + f.what(),
                                         "holdfast verify"));
+                case Fact.MemberAbsent f -> needs.add(PoolHealthChecks.absent(f));
                 case Fact.SetAside f ->
                         needs.add(
                                 new Need(

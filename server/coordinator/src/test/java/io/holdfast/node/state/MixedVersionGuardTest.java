@@ -58,6 +58,27 @@ class MixedVersionGuardTest {
     }
 
     @Test
+    void aTimeToRebuildAfterWaitsForTheLastNode() {
+        var fields =
+                Map.of(
+                        "ip",
+                        "10.0.0.1",
+                        "storage",
+                        "10.0.0.1:1",
+                        "location",
+                        "/b",
+                        "rebuildAfter",
+                        "2h");
+        StateCommand device =
+                put(
+                        EditableResourceType.DEVICE.resource(
+                                new UUID(7, 7), "pool", fields, "", Optional.empty()));
+        assertThatThrownBy(() -> mixed.requireKnown(device))
+                .hasMessageContaining("device 'pool': it needs 0.3");
+        upgraded.requireKnown(device);
+    }
+
+    @Test
     void aLockUntilExpiryWaitsForTheLastNode() {
         UUID id = new UUID(0x70, 1);
         TestCluster cluster = TestCluster.create().set(id, Map.of("lock", "P30D"));

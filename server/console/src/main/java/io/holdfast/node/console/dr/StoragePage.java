@@ -39,6 +39,7 @@ public record StoragePage(
             Set.of(
                     "storage-lost",
                     "damage",
+                    "pool-member",
                     "disk",
                     "bucket",
                     "device-elsewhere",

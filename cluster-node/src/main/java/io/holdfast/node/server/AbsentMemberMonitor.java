@@ -1,0 +1,256 @@
+package io.holdfast.node.server;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.state.ClientNames;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.PoolReconciler;
+import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.node.stores.StoreGcClients.Response;
+import io.holdfast.replication.pool.PoolRebuildRules;
+import io.holdfast.replication.pool.PoolRebuildRules.Observation;
+import io.holdfast.replication.pool.PoolRebuildRules.OtherSite;
+import io.holdfast.replication.pool.PoolRebuildRules.Unreplicated;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.FailedOverStorage;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.AbsentMember;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.PoolResponses;
+import io.holdfast.storage.client.StoreStatus;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Gathers the facts for {@link PoolRebuildRules}. Asks nobody while the nodes of all members answer. One instance serves one term
+ * of a leader, on one thread.
+ */
+final class AbsentMemberMonitor implements PoolReconciler.Absences {
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+    private static final Release FIRST_THAT_EVICTS = new Release(0, 3, 0);
+
+    /** Of the protected backups, the other site is asked for so many. A store that is being refilled gets the newest last. */
+    private static final int NEWEST = 1_000;
+
+    private final PeerMonitor watch;
+    private final NodeRpcClients peers;
+    private final StoreGcClients stores;
+    private final InstantSource clock;
+    private final Map<Endpoint, LastCheck> checks = new HashMap<>();
+
+    /**
+     * @param inputs what calls for a new check at once when it changes
+     * @param waitingSince by node, in nanoseconds
+     */
+    private record LastCheck(List<Object> inputs, long nanos, Map<String, Long> waitingSince) {}
+
+    AbsentMemberMonitor(
+            PeerMonitor watch, NodeRpcClients peers, StoreGcClients stores, InstantSource clock) {
+        this.watch = watch;
+        this.peers = peers;
+        this.stores = stores;
+        this.clock = clock;
+    }
+
+    @Override
+    public List<AbsentMember> of(
+            StateQueries lookup,
+            DeviceResource device,
+            PoolResource pool,
+            List<PoolMap.Member> named)
+            throws RemoteException, InterruptedException {
+        List<AbsentMember> before = PoolQueries.absent(lookup.state(), pool);
+        List<String> nodes = named.stream().map(PoolMap.Member::node).toList();
+        Set<String> silent =
+                watch.all().stream()
+                        .filter(peer -> !peer.reachable())
+                        .map(peer -> peer.node().id())
+                        .collect(Collectors.toSet());
+        if (before.isEmpty() && nodes.stream().noneMatch(silent::contains)) {
+            checks.remove(pool.storage());
+            return before;
+        }
+        List<Object> inputs = List.of(device, pool, before, silent, lookup.state().endings());
+        LastCheck last = checks.get(pool.storage());
+        if (last != null
+                && last.inputs.equals(inputs)
+                && System.nanoTime() - last.nanos < pause(device).toNanos()) {
+            return before;
+        }
+        Observation seen = observe(lookup, device, pool, named);
+        long now = System.nanoTime();
+        Map<String, Long> since = last == null ? Map.of() : last.waitingSince;
+        Map<String, Duration> waited = new HashMap<>();
+        since.forEach((node, nanos) -> waited.put(node, Duration.ofNanos(now - nanos)));
+        List<AbsentMember> next =
+                PoolRebuildRules.next(
+                        pool,
+                        new PoolRebuildRules.Settings(nodes, device.rebuildAfter()),
+                        before,
+                        seen,
+                        waited,
+                        clock.instant());
+        Map<String, Long> waiting =
+                next.stream()
+                        .filter(one -> one.state() == AbsentMember.State.WAITING)
+                        .map(AbsentMember::node)
+                        .collect(
+                                Collectors.toMap(
+                                        node -> node, node -> since.getOrDefault(node, now)));
+        checks.put(pool.storage(), new LastCheck(inputs, now, waiting));
+        return next;
+    }
+
+    private static Duration pause(DeviceResource device) {
+        return device.rebuildAfter()
+                .map(after -> after.dividedBy(10))
+                .filter(tenth -> tenth.compareTo(LONGEST_PAUSE) < 0)
+                .orElse(LONGEST_PAUSE);
+    }
+
+    private Observation observe(
+            StateQueries lookup,
+            DeviceResource device,
+            PoolResource pool,
+            List<PoolMap.Member> named)
+            throws RemoteException, InterruptedException {
+        Map<String, Endpoint> members = new HashMap<>();
+        Stream.concat(pool.members().stream(), named.stream())
+                .forEach(member -> members.put(member.node(), member.endpoint()));
+        Map<String, StoreStatus> answering =
+                ask(members, members.keySet(), at -> peers.store(at).status());
+        Set<String> heard =
+                ask(members, answering.keySet(), at -> peers.member(at).census()).values().stream()
+                        .flatMap(census -> census.keySet().stream())
+                        .collect(Collectors.toSet());
+
+        ClusterState state = lookup.state();
+        Site site = lookup.mbr().siteOf(named.getFirst().node()).orElseThrow();
+        Optional<Endpoint> other =
+                lookup.at(device.storage(), site.peer()).filter(_ -> !state.hasOneSite());
+        List<JobRecord> backups = backups(lookup, pool, site);
+        List<ChunkId> headers =
+                backups.stream().map(job -> job.pieceHeader().orElseThrow()).toList();
+        List<Response> there =
+                stores.look(
+                        StoreGcClients.stores(lookup).stream()
+                                .filter(store -> other.equals(Optional.of(store.name())))
+                                .toList(),
+                        headers);
+        BitSet held = other.map(name -> StoreGcClients.proven(there, name)).orElseGet(BitSet::new);
+        return new Observation(
+                answering,
+                heard,
+                otherSite(state, there),
+                IntStream.range(0, backups.size())
+                        .filter(i -> !held.get(i))
+                        .mapToObj(i -> unreplicated(state, backups.get(i)))
+                        .toList(),
+                state.expiries().stream()
+                        .filter(expiry -> expiry.keeper().equals(Optional.of(site)))
+                        .filter(expiry -> state.ending(expiry.piece()).isEmpty())
+                        .count(),
+                oldNodes());
+    }
+
+    private interface Call<T> {
+        T to(Endpoint member) throws RemoteException;
+    }
+
+    private static <T> Map<String, T> ask(
+            Map<String, Endpoint> members, Set<String> nodes, Call<T> call) throws RemoteException {
+        return PoolResponses.of(
+                        nodes,
+                        PoolResponses.PROMPT,
+                        node -> call.to(Objects.requireNonNull(members.get(node))))
+                .given();
+    }
+
+    /** The pool's backups that nobody has expired: all unprotected ones, and the {@link #NEWEST} of the others. */
+    private static List<JobRecord> backups(StateQueries lookup, PoolResource pool, Site site) {
+        ClusterState state = lookup.state();
+        Set<UUID> lost = state.lostPieces();
+        Set<UUID> expired =
+                state.expiries().stream().map(ExpiredPiece::piece).collect(Collectors.toSet());
+        List<JobRecord> all =
+                state.jobs().stream()
+                        .filter(job -> job.isProtected() || job.isUnprotectedPiece())
+                        .filter(job -> !job.isExpired() && !lost.contains(job.id()))
+                        .filter(job -> job.pieceHeader().isPresent())
+                        .filter(job ->
+                                job.row()
+                                        .filter(row -> !expired.contains(row.piece()))
+                                        .filter(row -> state.ending(row.piece()).isEmpty())
+                                        .map(row -> Identifier.parse(row.location()))
+                                        .flatMap(at -> NodeRpcClients.storageAt(lookup, at, site))
+                                        .equals(Optional.of(pool.storage())))
+                        .sorted(Comparator.comparingLong(JobRecord::endedMicros).reversed())
+                        .toList();
+        return Stream.concat(
+                        all.stream().filter(JobRecord::isUnprotectedPiece),
+                        all.stream().filter(JobRecord::isProtected).limit(NEWEST))
+                .toList();
+    }
+
+    private static Unreplicated unreplicated(ClusterState state, JobRecord job) {
+        CatalogRecord row = job.row().orElseThrow();
+        return new Unreplicated(
+                row.piece(),
+                ClientNames.of(state, row),
+                Instant.EPOCH.plus(job.openedMicros(), ChronoUnit.MICROS));
+    }
+
+    private static OtherSite otherSite(ClusterState state, List<Response> stores) {
+        if (stores.isEmpty()) {
+            return OtherSite.NONE;
+        }
+        if (!stores.stream().allMatch(Response::reachable)) {
+            return OtherSite.UNREACHABLE;
+        }
+        if (state.forcedMicros() != 0
+                || state.draining().isPresent()
+                || state.storageMoves().stream().anyMatch(FailedOverStorage::isActive)) {
+            return OtherSite.CHANGING;
+        }
+        return stores.stream().allMatch(store -> store.status().orElseThrow().getSound())
+                ? OtherSite.SOUND
+                : OtherSite.UNSOUND;
+    }
+
+    private Set<String> oldNodes() {
+        return watch.all().stream()
+                .filter(PeerMonitor.PeerStatus::reachable)
+                .filter(peer ->
+                        peer.description()
+                                .flatMap(node -> Release.parse(node.version()))
+                                .filter(runs -> runs.compareTo(FIRST_THAT_EVICTS) < 0)
+                                .isPresent())
+                .map(peer -> peer.node().id())
+                .collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,250 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.standard.AbsentMember;
+import io.holdfast.standard.AbsentMember.State;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.client.StoreStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Decides when a pool goes on without a member that stays away, and when it takes that member back. Pure.
+ *
+ * <p>An eviction only changes the pool's goal. The move that follows does not end while a backup lacks a chunk that the absent
+ * member may have ({@link FailedFetches}), and nothing on that member's disk is deleted.
+ */
+public final class PoolRebuildRules {
+    /** For so long one leader must have seen no obstacle. After an outage, machines and links do not return all at once. */
+    static final Duration CONFIRM = Duration.ofMinutes(10);
+
+    private static final int MOST_NAMED = 10;
+
+    private PoolRebuildRules() {}
+
+    /** Whether the other site can supply a member's share. */
+    public enum OtherSite {
+        NONE,
+        UNREACHABLE,
+        /** A failover, switchover or storage failover is not finished. */
+        CHANGING,
+        /** It knows of damage, or its own pool is not steady and complete. */
+        UNSOUND,
+        SOUND
+    }
+
+    /** A backup of the pool that the other site was not seen to have, and that nobody has expired. */
+    public record Unreplicated(UUID backup, String client, Instant began) {}
+
+    /**
+     * What the leader has just seen.
+     *
+     * @param answering the members, also evicted ones, that have answered it
+     * @param heardByMembers the members that have answered one of those
+     * @param keptOnlyHere how many backups have expired at the other site alone
+     * @param oldNodes those that run a release which would undo an eviction
+     */
+    public record Observation(
+            Map<String, StoreStatus> answering,
+            Set<String> heardByMembers,
+            OtherSite otherSite,
+            List<Unreplicated> unreplicated,
+            long keptOnlyHere,
+            Set<String> oldNodes) {}
+
+    /**
+     * What the pool's device says.
+     *
+     * @param members that it names at the pool's site
+     * @param rebuildAfter empty for never
+     */
+    public record Settings(List<String> members, Optional<Duration> rebuildAfter) {}
+
+    /**
+     * The pool's absent members from now on, by node.
+     *
+     * @param waited by node, for how long this leader has had it {@link State#WAITING} without a break
+     */
+    public static List<AbsentMember> next(
+            PoolResource pool,
+            Settings settings,
+            List<AbsentMember> before,
+            Observation seen,
+            Map<String, Duration> waited,
+            Instant now) {
+        List<AbsentMember> next = new ArrayList<>();
+        boolean anyAnswers =
+                pool.members().stream().anyMatch(one -> seen.answering.containsKey(one.node()));
+        for (String node : new TreeSet<>(settings.members)) {
+            Optional<AbsentMember> known =
+                    before.stream().filter(one -> one.node().equals(node)).findFirst();
+            if (known.filter(AbsentMember::isEvicted).isPresent()) {
+                evicted(pool, known.get(), seen).ifPresent(next::add);
+            } else if (anyAnswers && pool.goal().nodes().contains(node) && isAway(node, seen)) {
+                // While the whole pool is unreachable, no member's time runs.
+                Instant since =
+                        known.map(AbsentMember::since).orElse(now.truncatedTo(ChronoUnit.SECONDS));
+                Optional<String> obstacle = obstacle(pool, settings, since, seen);
+                State state =
+                        obstacle.isPresent()
+                                ? State.BLOCKED
+                                : isDue(
+                                                settings.rebuildAfter.orElseThrow(),
+                                                Duration.between(since, now),
+                                                waited.getOrDefault(node, Duration.ZERO))
+                                        ? State.EVICTED
+                                        : State.WAITING;
+                next.add(new AbsentMember(node, state, since, obstacle.orElse("")));
+            }
+        }
+        return next;
+    }
+
+    /** The members that a pool is to have: those that its device names, but for evicted ones. Never none. */
+    public static List<PoolMap.Member> goal(
+            PoolResource pool, List<PoolMap.Member> named, List<AbsentMember> absent) {
+        List<PoolMap.Member> members = new ArrayList<>(named);
+        absent.stream()
+                .filter(AbsentMember::isEvicted)
+                .forEach(out -> members.removeIf(member -> member.node().equals(out.node())));
+        return members.isEmpty() ? pool.goal().members() : members;
+    }
+
+    private static boolean isAway(String node, Observation seen) {
+        return !seen.answering.containsKey(node) && !seen.heardByMembers.contains(node);
+    }
+
+    private static boolean isDue(Duration after, Duration away, Duration waited) {
+        return away.compareTo(after) >= 0
+                && waited.compareTo(after.compareTo(CONFIRM) < 0 ? after : CONFIRM) >= 0;
+    }
+
+    /**
+     * Until the rebuild ends no garbage is collected, so a returning member can continue with its store. Later that store may have
+     * backups that the pool has deleted, and only an empty one joins.
+     */
+    private static Optional<AbsentMember> evicted(
+            PoolResource pool, AbsentMember member, Observation seen) {
+        StoreStatus store = seen.answering.get(member.node());
+        if (store != null && (pool.member(member.node()).isPresent() || store.frames() == 0)) {
+            return Optional.empty();
+        }
+        State state = store == null ? State.EVICTED : State.RETURNED;
+        return Optional.of(new AbsentMember(member.node(), state, member.since(), ""));
+    }
+
+    /** The texts hold no figure that changes by itself: each change is written to the log. */
+    private static Optional<String> obstacle(
+            PoolResource pool, Settings settings, Instant since, Observation seen) {
+        if (settings.rebuildAfter.isEmpty()) {
+            return Optional.of("its device has --rebuild-after never");
+        }
+        List<String> holders =
+                pool.members().stream()
+                        .map(PoolMap.Member::node)
+                        .filter(node -> !pool.isJoining(node))
+                        .toList();
+        long present = holders.stream().filter(seen.answering::containsKey).count();
+        // In a pool of two, the other site stands in for the majority: the leader must reach it.
+        if (2 * present <= holders.size() && !(holders.size() == 2 && present == 1)) {
+            return Optional.of("half of the members or more do not answer");
+        }
+        if (!seen.oldNodes.isEmpty()) {
+            return Optional.of(
+                    "not all nodes run 0.3 (%s); see holdfast upgrade --check"
+                            .formatted(String.join(", ", new TreeSet<>(seen.oldNodes))));
+        }
+        return unusable(seen.otherSite)
+                .or(() -> onlyCopies(since, seen))
+                .or(() -> noRoom(pool, holders, seen.answering));
+    }
+
+    private static Optional<String> unusable(OtherSite site) {
+        return switch (site) {
+            case NONE -> Optional.of("there is no other site to fetch it from");
+            case UNREACHABLE -> Optional.of("a storage of the other site does not answer");
+            case CHANGING -> Optional.of("a failover or switchover is not finished");
+            case UNSOUND ->
+                    Optional.of(
+                            "the other site's store is damaged or incomplete; see holdfast verify");
+            case SOUND -> Optional.empty();
+        };
+    }
+
+    /** A backup that began after the member had gone sent it nothing. */
+    private static Optional<String> onlyCopies(Instant since, Observation seen) {
+        List<Unreplicated> older =
+                seen.unreplicated.stream()
+                        .filter(one -> one.began.isBefore(since.plusSeconds(1)))
+                        .toList();
+        if (!older.isEmpty()) {
+            return Optional.of(
+                    "its disk may have the only copy of %s of client %s. To give up: holdfast expire %s"
+                            .formatted(
+                                    older.size() == 1
+                                            ? "a backup"
+                                            : older.size() + " backups, the first",
+                                    older.getFirst().client,
+                                    older.stream()
+                                            .limit(MOST_NAMED)
+                                            .map(one -> one.backup.toString())
+                                            .collect(Collectors.joining(" "))));
+        }
+        return seen.keptOnlyHere == 0
+                ? Optional.empty()
+                : Optional.of(
+                        "its disk has part of the backups that only this site keeps; see holdfast retention show");
+    }
+
+    /** Shares are equal, so the average of those that answer tells the size of the others. A tenth of each disk is to stay free. */
+    private static Optional<String> noRoom(
+            PoolResource pool, List<String> holders, Map<String, StoreStatus> answering) {
+        List<String> takers = pool.goal().nodes().stream().filter(answering::containsKey).toList();
+        if (takers.isEmpty()) {
+            return Optional.of("no other member is to stay in the pool");
+        }
+        double growth = (double) pool.map().members().size() / takers.size();
+        double bytes = growth * average(holders, answering, StoreStatus::frameBytes);
+        double frames = growth * average(holders, answering, StoreStatus::frames);
+        for (Map.Entry<String, StoreStatus> taker : new TreeMap<>(answering).entrySet()) {
+            StoreStatus store = taker.getValue();
+            if (!takers.contains(taker.getKey())) {
+                continue;
+            }
+            if (bytes - store.frameBytes() > store.freeBytes() - store.diskBytes() / 10.0) {
+                return Optional.of(
+                        "storage %s has too little free space; enlarge its disk, or add a member"
+                                .formatted(taker.getKey()));
+            }
+            if (frames - store.frames() > store.freeFrames()) {
+                return Optional.of(
+                        "storage %s has too little memory for more chunks; give it more, or add a member"
+                                .formatted(taker.getKey()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static double average(
+            List<String> nodes,
+            Map<String, StoreStatus> answering,
+            ToLongFunction<StoreStatus> of) {
+        return nodes.stream()
+                .filter(answering::containsKey)
+                .map(answering::get)
+                .mapToLong(of)
+                .average()
+                .orElse(0);
+    }
+}
