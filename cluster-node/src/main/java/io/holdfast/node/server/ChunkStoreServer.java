@@ -143,8 +143,8 @@ final class ChunkStoreServer {
                                 guard,
                                 tls,
                                 () -> devices,
-                                StorageLimits.DEFAULT.sessionIdle(
-                                        config.collection().sessionIdle()),
+                                StorageLimits.of(
+                                        config.streams(), config.collection().sessionIdle()),
                                 alarms));
         service.remembersIn(config.data().resolve("sent"));
         member.serves(service);

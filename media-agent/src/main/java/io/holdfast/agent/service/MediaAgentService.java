@@ -245,6 +245,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                             .setId(options.identity().id())
                             .setMaxEpoch(options.guard().max().encoded())
                             .setVersion(options.version())
+                            .setCanAsk(true)
                             .build();
                 });
     }

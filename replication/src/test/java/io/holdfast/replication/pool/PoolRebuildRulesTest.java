@@ -70,6 +70,7 @@ class PoolRebuildRulesTest {
                 free,
                 freeFrames,
                 1,
+                16,
                 LogPosition.START);
     }
 

@@ -362,7 +362,15 @@ class FrameShipperTest {
                         member(PeerIdentity.STORAGE, "d1"),
                         Set::of,
                         new StorageLimits(
-                                sessions, Duration.ofHours(1), 32, 64, 64, 64 << 20, 64 << 20, 1),
+                                16,
+                                sessions,
+                                Duration.ofHours(1),
+                                32,
+                                64,
+                                64,
+                                64 << 20,
+                                64 << 20,
+                                1),
                         (_, _, _) -> {});
         open.add(few);
         AtomicInteger refused = new AtomicInteger();

@@ -34,6 +34,7 @@ class PeerSpaceBudgetsTest {
                         free * UNIT,
                         freeFrames,
                         1,
+                        0,
                         LogPosition.START));
         if (sender.equals(PeerSpaceBudgets.LOG)) {
             var _ = budgets.isShortOf((long) units * UNIT);

@@ -38,6 +38,7 @@ import java.util.TreeSet;
  *   catalog: 9873                # with role catalog-server; ? 9873
  *   storage: 6543                # with role storage: its media agent; ? 3456
  * devices: [127.10.11.45]        # with role storage: the IP addresses it owns as backup media
+ * streams: 100                   # ? with role storage: backups that it takes at once; by its heap and cores
  * catalog:                       # with role catalog-server
  *   name: main                   # of its catalog resource
  *   database: sqlite             # ? sqlite (a file below data), or mariadb
@@ -73,6 +74,7 @@ import java.util.TreeSet;
  * @param seed resources that the very first leader loads
  * @param listen where it listens
  * @param devices IP addresses that its storage owns as backup media
+ * @param streams backups that its storage takes at once; empty for as many as the hardware takes
  * @param catalog its catalog; with role {@code catalog-server}
  * @param raft timeouts
  * @param replication when the other site counts
@@ -93,6 +95,7 @@ public record NodeConfig(
         Optional<Path> seed,
         Listen listen,
         Set<String> devices,
+        OptionalInt streams,
         Optional<Catalog> catalog,
         Raft raft,
         Replication replication,

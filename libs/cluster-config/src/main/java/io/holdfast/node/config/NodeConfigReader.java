@@ -32,6 +32,7 @@ final class NodeConfigReader {
     private static final long MAX_BYTES = 64 << 10;
 
     private static final int MAX_GRACE_SECONDS = 366 * 86_400;
+    private static final int MAX_STREAMS = 10_000;
     private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,30}");
     private static final Pattern HOST =
             Pattern.compile("[0-9a-fA-F:.]*:[0-9a-fA-F:.]*|[a-zA-Z0-9]([a-zA-Z0-9.-]{0,250})");
@@ -127,8 +128,11 @@ final class NodeConfigReader {
                                 storage,
                                 "a list of the IP addresses or host names that this storage owns",
                                 NodeConfigReader::isHost));
-        if (!storage && top.has("devices")) {
-            top.problem("devices", "needs the role storage");
+        int streams = top.number("streams", 1, MAX_STREAMS, 0);
+        for (String key : List.of("devices", "streams")) {
+            if (!storage && top.has(key)) {
+                top.problem(key, "needs the role storage");
+            }
         }
         Optional<NodeConfig.Catalog> catalog = catalog(top, catalogServer);
         NodeConfig.Raft raft = raft(top.section("raft", false));
@@ -178,6 +182,7 @@ final class NodeConfigReader {
                 seed,
                 listen.get(),
                 devices,
+                streams == 0 ? OptionalInt.empty() : OptionalInt.of(streams),
                 catalog,
                 raft,
                 new NodeConfig.Replication(degrade, stable),

@@ -102,6 +102,7 @@ class NodeConfigTest {
                         seed: mbr.json
                         listen: {host: "::1", rest: 1, raft: 2, site: 3, catalog: 4, storage: 5}
                         devices: [127.10.11.45, "fd00::1"]
+                        streams: 40
                         catalog:
                           name: main
                           database: mariadb
@@ -118,6 +119,7 @@ class NodeConfigTest {
                         new NodeConfig.Listen(
                                 "::1", 1, 2, 3, OptionalInt.of(4), OptionalInt.of(5)));
         assertThat(config.devices()).containsExactly("127.10.11.45", "fd00::1");
+        assertThat(config.streams()).hasValue(40);
         assertThat(config.data()).isEqualTo(Path.of("/var/lib/holdfast"));
         assertThat(config.seed()).contains(temp.resolve("mbr.json"));
         assertThat(config.catalog().orElseThrow().mariaDb().orElseThrow())

@@ -29,6 +29,9 @@ public final class RemoteStorage implements JobStorage {
     /** Below the shortest time after which a storage may end an unused session. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(3);
 
+    /** Where sessions last long: thousands of jobs may call one storage. Below the time after which a channel disconnects. */
+    private static final Duration RARE_KEEP_ALIVE = Duration.ofSeconds(30);
+
     private final StorageTarget client;
     private final StorageSession session;
     private final Object opening = new Object();
@@ -61,7 +64,11 @@ public final class RemoteStorage implements JobStorage {
     private void keepAlive() {
         while (true) {
             try {
-                Thread.sleep(KEEP_ALIVE);
+                Thread.sleep(
+                        Math.clamp(
+                                session.idle().toMillis() / 3,
+                                KEEP_ALIVE.toMillis(),
+                                RARE_KEEP_ALIVE.toMillis()));
                 if (openReads.get() == 0) {
                     client.keepAlive(session);
                 }

@@ -1,5 +1,6 @@
 package io.holdfast.storage.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A streaming gRPC upload of frames. Uses one lock; callbacks only record state and signal. Small frames are batched, since a
- * request costs as much as encrypting a few kilobytes.
+ * request costs as much as encrypting a few kilobytes. At a busy storage, each request waits here for a grant
+ * ({@link StorageSession#asksFirst}), and not in the storage's memory.
  */
 final class FrameUploadCall implements StorageClient.PutStream {
     /** A frame of fewer bytes is copied and gathered; of more, sent at once and by itself. */
@@ -38,6 +40,10 @@ final class FrameUploadCall implements StorageClient.PutStream {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
+
+    /** Requests that wait for a grant; the first has been asked for. */
+    private final ArrayDeque<PutRequest> ungranted = new ArrayDeque<>();
+
     private long inFlightBytes;
     private long sent;
     private byte[] gathered = {};
@@ -100,6 +106,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         requireUnfailed();
         return call.isReady()
                 && !completed
+                && ungranted.size() < 2
                 && (inFlightBytes == 0 || inFlightBytes + length <= maxInFlightBytes);
     }
 
@@ -126,9 +133,39 @@ final class FrameUploadCall implements StorageClient.PutStream {
     /** Sends what was gathered; gRPC has copied it when this returns. Holds the lock. */
     private void send() {
         if (request.getFramesCount() > 0) {
-            call.sendMessage(request.build());
+            if (session.asksFirst()) {
+                queue();
+            } else {
+                call.sendMessage(request.build());
+            }
             request = PutRequest.newBuilder();
             gatheredBytes = 0;
+        }
+    }
+
+    private void queue() {
+        for (int i = 0; i < request.getFramesCount(); i++) {
+            request.setFrames(i, ByteString.copyFrom(request.getFrames(i).asReadOnlyByteBuffer()));
+        }
+        ungranted.add(request.build());
+        if (ungranted.size() == 1) {
+            askForNext();
+        }
+    }
+
+    private void askForNext() {
+        PutRequest next = ungranted.peek();
+        if (next != null) {
+            call.sendMessage(
+                    next.toBuilder()
+                            .clearFrames()
+                            .setAskBytes(
+                                    Math.max(
+                                            1,
+                                            next.getFramesList().stream()
+                                                    .mapToInt(ByteString::size)
+                                                    .sum()))
+                            .build());
         }
     }
 
@@ -190,6 +227,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
             if (!halfClosed) {
                 send();
                 halfClosed = true;
+                await(ungranted::isEmpty, "a grant for the last frames");
                 call.halfClose();
             }
             if (!completed) {
@@ -216,6 +254,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         try {
             if (!completed) {
                 halfClosed = true;
+                ungranted.clear();
                 call.cancel("The sender closed the stream", null);
             }
         } finally {
@@ -265,6 +304,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         if (failure == null) {
             failure = reason;
         }
+        ungranted.clear();
         call.cancel(reason.getMessage(), reason);
         return reason;
     }
@@ -282,6 +322,10 @@ final class FrameUploadCall implements StorageClient.PutStream {
                         next = inFlight.peek()) {
                     inFlightBytes -= next.bytes();
                     inFlight.remove();
+                }
+                if (reply.getGranted() && !ungranted.isEmpty()) {
+                    call.sendMessage(ungranted.remove());
+                    askForNext();
                 }
                 told = listener;
                 changed.signalAll();

@@ -31,12 +31,16 @@ public final class ParsedPutRequest {
     private static final int FIELD_SESSION = 2;
     private static final int FIELD_SEQUENCE = 3;
     private static final int FIELD_FRAME = 4;
+    private static final int FIELD_ASK = 5;
 
     public final @Nullable RequestContext context;
     public final ByteString session;
 
     /** Number of the first frame. */
     public final long sequence;
+
+    /** Instead of frames: how many bytes of them the sender asks to send next. */
+    public final long askBytes;
 
     public final byte[] buffer;
     public final String malformed;
@@ -48,6 +52,7 @@ public final class ParsedPutRequest {
             @Nullable RequestContext context,
             ByteString session,
             long sequence,
+            long askBytes,
             byte[] buffer,
             int[] ends,
             int count,
@@ -56,6 +61,7 @@ public final class ParsedPutRequest {
         this.context = context;
         this.session = session;
         this.sequence = sequence;
+        this.askBytes = askBytes;
         this.buffer = buffer;
         this.ends = ends;
         this.count = count;
@@ -91,7 +97,8 @@ public final class ParsedPutRequest {
                 PutRequest.Builder request =
                         PutRequest.newBuilder()
                                 .setSession(value.session)
-                                .setSequence(value.sequence);
+                                .setSequence(value.sequence)
+                                .setAskBytes((int) value.askBytes);
                 for (int i = 0; i < value.count; i++) {
                     request.addFrames(
                             UnsafeByteOperations.unsafeWrap(
@@ -116,6 +123,7 @@ public final class ParsedPutRequest {
         private @Nullable RequestContext context;
         private ByteString session = ByteString.EMPTY;
         private long sequence;
+        private long askBytes;
         private byte[] buffer = BufferPool.EMPTY;
         private int[] ends = new int[1];
         private int count;
@@ -141,7 +149,7 @@ public final class ParsedPutRequest {
 
         private ParsedPutRequest frames(String malformed) {
             return new ParsedPutRequest(
-                    context, session, sequence, buffer, ends, count, malformed, pool);
+                    context, session, sequence, askBytes, buffer, ends, count, malformed, pool);
         }
 
         private void field(int field, int type, InputStream stream) throws IOException {
@@ -157,6 +165,8 @@ public final class ParsedPutRequest {
                                 ProtoStreamReader.bytes(stream, MAX_HEAD_BYTES));
             } else if (field == FIELD_SEQUENCE && type == ProtoStreamReader.VARINT) {
                 sequence = ProtoStreamReader.varint(stream);
+            } else if (field == FIELD_ASK && type == ProtoStreamReader.VARINT) {
+                askBytes = ProtoStreamReader.varint(stream);
             } else {
                 ProtoStreamReader.skip(stream, type);
             }

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -87,6 +88,11 @@ public final class PoolClient implements StorageTarget {
                         identity.apply(
                                 opened.given().values().stream()
                                         .map(StorageSession::storeIncarnation)
+                                        .toList()),
+                        false,
+                        Collections.min(
+                                opened.given().values().stream()
+                                        .map(StorageSession::idle)
                                         .toList()));
         sessions.put(session, new PoolSession(map, opened.given()));
         for (Map.Entry<String, RemoteException> failed : opened.failed().entrySet()) {
@@ -354,6 +360,9 @@ public final class PoolClient implements StorageTarget {
                         all.stream().mapToLong(StoreStatus::freeFrames).min().orElse(0),
                         (long) all.size()),
                 all.size(),
+                all.stream().anyMatch(one -> one.streams() == 0)
+                        ? 0
+                        : all.stream().mapToInt(StoreStatus::streams).sum(),
                 LogPosition.START);
     }
 }

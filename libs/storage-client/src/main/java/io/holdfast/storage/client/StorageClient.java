@@ -130,12 +130,15 @@ public final class StorageClient implements StorageTarget {
                                 .setPurpose(purpose)
                                 .setTicket(ticket)
                                 .setPool(pool)
+                                .setCanAsk(true)
                                 .build(),
                         1);
         try {
             return new StorageSession(
                     WireCodec.uuid(reply.getSession(), "session id"),
-                    WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"));
+                    WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
+                    reply.getAskFirst(),
+                    Duration.ofSeconds(reply.getIdleSeconds()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);
         }
@@ -442,6 +445,7 @@ public final class StorageClient implements StorageTarget {
                     reply.getRoomBytes(),
                     reply.hasFreeFrames() ? reply.getFreeFrames() : Long.MAX_VALUE,
                     1,
+                    reply.getStreams(),
                     new LogPosition(reply.getEndPack(), reply.getEndOffset()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);

@@ -15,6 +15,7 @@ import java.util.UUID;
  * @param roomBytes of the free bytes, those that the other site's storage may fill
  * @param freeFrames that clients may still add to its index; no bound where an older program does not tell
  * @param members of a pool that have answered; 1 for a single store
+ * @param streams backups that it takes at once; 0 where an older program does not tell
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -27,4 +28,5 @@ public record StoreStatus(
         long roomBytes,
         long freeFrames,
         int members,
+        int streams,
         LogPosition end) {}

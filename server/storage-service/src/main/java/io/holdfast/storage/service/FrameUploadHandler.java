@@ -16,6 +16,7 @@ import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * next, so one request is in memory. A second thread syncs behind it and acknowledges: while one fsync runs, frames
  * gather for the next. When too much of the sender is not yet durable, the stream waits for its own fsync.
  *
+ * <p>A stream either takes one of few places, each with memory for a full window, or gets an {@link UploadGrants grant} for each
+ * request.
+ *
  * <p>However a stream ends, what it has appended is synced before its place is free for another one.
  */
 final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
@@ -43,11 +47,15 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     /** Answers that may wait until the sender has room: each takes thirty times its bytes in memory. */
     private static final int UNREAD_BYTES = 1024;
 
+    /** How often a sender that waits for a grant hears that the storage is there. */
+    private static final long HEARTBEAT_SECONDS = 10;
+
     private static final Set<Purpose> PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
     private final ChunkStore store;
     private final RequestContextCheck check;
     private final StorageSessionRegistry sessions;
+    private final UploadGrants grants;
     private final SecurityAlarmSink alarms;
     private final ClientBudget budget;
     private final PeerIdentity peer;
@@ -64,6 +72,8 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     /** Of this stream; its budget is charged with them. */
     private long unsyncedBytes;
 
+    private volatile int grantedBytes;
+    private boolean awaitsGrant;
     private boolean halfClosed;
     private boolean ended;
     private boolean released;
@@ -75,12 +85,14 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             ChunkStore store,
             RequestContextCheck check,
             StorageSessionRegistry sessions,
+            UploadGrants grants,
             SecurityAlarmSink alarms,
             PeerIdentity peer,
             ServerCallStreamObserver<PutReply> replies) {
         this.store = store;
         this.check = check;
         this.sessions = sessions;
+        this.grants = grants;
         this.alarms = alarms;
         this.budget = sessions.budgets.of(peer);
         this.peer = peer;
@@ -118,6 +130,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             current = begin(frames);
         }
         StorageSessionRegistry.Session session = current.session();
+        if (frames.askBytes != 0) {
+            grant(session, frames);
+            return;
+        }
         if (frames.sequence != appended + 1) {
             throw RpcErrors.refused(
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
@@ -129,6 +145,11 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         for (int i = 0; i < frames.count(); i++) {
             frameBytes += frames.length(i);
             bytes += Math.max(LEAST_BYTES, frames.length(i));
+        }
+        if (session.asksFirst && frameBytes > grantedBytes) {
+            throw RpcErrors.refused(
+                    "Frames of " + frameBytes + " bytes came without a grant for them",
+                    "Ask first");
         }
         awaitOwnSync(bytes);
         if (session.ended()) {
@@ -145,12 +166,55 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         try {
             appended += frames.count();
             chargeUnsynced(bytes);
+            releaseGrant();
             changed.signalAll();
             if (!ended) {
                 replies.request(1);
             }
         } finally {
             lock.unlock();
+        }
+    }
+
+    private void grant(StorageSessionRegistry.Session session, ParsedPutRequest ask) {
+        if (!session.asksFirst
+                || grantedBytes > 0
+                || ask.count() > 0
+                || ask.askBytes < 0
+                || ask.askBytes > WireCodec.MAX_MESSAGE_BYTES) {
+            throw RpcErrors.refused(
+                    "A grant of " + ask.askBytes + " bytes cannot be given",
+                    "Ask where the session needs it, without frames, and for one request at a time");
+        }
+        locked(() -> awaitsGrant = true);
+        grants.acquire(budget, (int) ask.askBytes);
+        locked(() -> {
+            awaitsGrant = false;
+            grantedBytes = (int) ask.askBytes;
+            if (ended) {
+                releaseGrant();
+            } else {
+                replies.onNext(
+                        PutReply.newBuilder().setDurableSequence(told).setGranted(true).build());
+                replies.request(1);
+            }
+        });
+    }
+
+    private void locked(Runnable step) {
+        lock.lock();
+        try {
+            step.run();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Holds the lock. */
+    private void releaseGrant() {
+        if (grantedBytes > 0) {
+            grants.release(budget, grantedBytes);
+            grantedBytes = 0;
         }
     }
 
@@ -263,7 +327,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         check.acceptStale(frames.context);
         StorageSessionRegistry.Use begun = sessions.use(frames.session, peer, PURPOSES);
         try {
-            budget.acquire(Kind.WRITE_STREAMS, 1);
+            budget.acquire(Kind.WRITE_STREAMS, places(begun));
         } catch (RuntimeException e) {
             begun.close();
             throw e;
@@ -280,6 +344,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             lock.unlock();
         }
         return begun;
+    }
+
+    private static int places(StorageSessionRegistry.Use use) {
+        return use.session().asksFirst ? 0 : 1;
     }
 
     @Override
@@ -327,7 +395,12 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         lock.lock();
         try {
             while (!ended && appended == durable && !halfClosed) {
-                changed.await();
+                if (!changed.await(HEARTBEAT_SECONDS, TimeUnit.SECONDS)
+                        && awaitsGrant
+                        && !ended
+                        && replies.isReady()) {
+                    replies.onNext(PutReply.newBuilder().setDurableSequence(told).build());
+                }
             }
             long nanos = GATHER_NANOS;
             while (!ended && !halfClosed && unsyncedBytes < GATHER_BYTES && nanos > 0) {
@@ -416,7 +489,8 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             chargeUnsynced(-unsyncedBytes);
             released = true;
             use.close();
-            budget.release(Kind.WRITE_STREAMS, 1);
+            budget.release(Kind.WRITE_STREAMS, places(use));
+            releaseGrant();
         }
     }
 }

@@ -1,15 +1,19 @@
 package io.holdfast.storage.service;
 
+import io.holdfast.standard.PoolMap;
 import io.holdfast.storage.service.ClientBudget.Kind;
+import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
 /**
  * A storage service's limit for each resource {@link Kind}.
  *
+ * @param streams backups that the leader may run here at once
  * @param sessions open sessions; one more is answered UNAVAILABLE
  * @param sessionIdle after which an unused session is closed and its pins go
- * @param putStreams streams of frames at once, each with one request of up to 8 MiB in memory
+ * @param putStreams streams of frames at once that need no grant, each with one request of up to 8 MiB in memory
  * @param readStreams streams of reads at once
  * @param calls that are no streams at once
  * @param unsyncedBytes written and not yet acknowledged; more frames wait
@@ -17,6 +21,7 @@ import java.util.concurrent.TimeUnit;
  * @param clients how many it takes to use all of a resource: each may have that part
  */
 public record StorageLimits(
+        int streams,
         int sessions,
         Duration sessionIdle,
         int putStreams,
@@ -25,32 +30,47 @@ public record StorageLimits(
         long unsyncedBytes,
         long memoryBytes,
         int clients) {
-    /** For a storage process with a heap of 512 MiB. */
-    public static final StorageLimits DEFAULT =
-            new StorageLimits(
-                    256,
-                    Duration.ofMinutes(30),
-                    32,
-                    64,
-                    256,
-                    256 << 20,
-                    Runtime.getRuntime().maxMemory() / 2,
-                    4);
+    /** A stream's connection, session and job, and its part of the {@link #grantBytes}. */
+    private static final long HEAP_BYTES_PER_STREAM = 4_000_000;
+
+    private static final int STREAMS_PER_CORE = 256;
+
+    /** The most sessions and calls of one client, however large the storage is. */
+    private static final int MAX_PER_CLIENT = 64;
+
+    /** For the heap and the cores of this process. */
+    public static final StorageLimits DEFAULT = of(OptionalInt.empty(), Duration.ofMinutes(30));
 
     /** The server time that a client may use in one go. */
     private static final long BURST_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** The same with another {@code sessionIdle}. */
-    public StorageLimits sessionIdle(Duration other) {
+    /** @param configured its streams; empty for as many as the heap and the cores of this process take */
+    public static StorageLimits of(OptionalInt configured, Duration sessionIdle) {
+        long heap = Runtime.getRuntime().maxMemory();
+        int fitting = streamsFor(heap, Runtime.getRuntime().availableProcessors());
+        int streams = configured.orElse(fitting);
+        // Each backup of a pool has a session at every member, and leaves one behind when it is cut
+        // off.
+        int sessions = 2 * PoolMap.MAX_MEMBERS * Math.max(streams, fitting);
         return new StorageLimits(
+                streams,
                 sessions,
-                other,
-                putStreams,
-                readStreams,
-                calls,
-                unsyncedBytes,
-                memoryBytes,
-                clients);
+                sessionIdle,
+                32,
+                Math.max(64, streams / 2),
+                sessions,
+                256 << 20,
+                heap / 2,
+                4);
+    }
+
+    static int streamsFor(long heapBytes, int cores) {
+        return Math.clamp(heapBytes / HEAP_BYTES_PER_STREAM, 16, cores * STREAMS_PER_CORE);
+    }
+
+    /** Of all requests that are on their way with a grant. */
+    int grantBytes() {
+        return Math.clamp(memoryBytes / 2, 2 * WireCodec.MAX_MESSAGE_BYTES, Integer.MAX_VALUE);
     }
 
     long total(Kind resource) {
@@ -68,6 +88,9 @@ public record StorageLimits(
     }
 
     long perClient(Kind resource) {
-        return Math.max(1, total(resource) / clients);
+        long part = Math.max(1, total(resource) / clients);
+        return resource == Kind.SESSIONS || resource == Kind.CALLS
+                ? Math.min(MAX_PER_CLIENT, part)
+                : part;
     }
 }

@@ -65,6 +65,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
@@ -108,6 +109,9 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
     static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
+    /** Calls that are worked on at once. Others wait: a refusal would make a backup leave this member of its pool out. */
+    private static final int MAX_ANSWERING = 256;
+
     private final ChunkStore store;
     private final Supplier<Set<String>> deviceIps;
 
@@ -121,6 +125,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private final PieceCommitter commits;
     private final ClientBudgets budgets;
     private final RequestTimeThrottle time;
+    final UploadGrants grants;
+    private final Semaphore answering = new Semaphore(MAX_ANSWERING, true);
     final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
     private volatile Runnable save = () -> {};
@@ -210,6 +216,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                         store::release,
                         alarms);
         this.commits = new PieceCommitter(tls.identity().id(), check, sessions, alarms, nanoClock);
+        this.grants = new UploadGrants(limits.grantBytes());
         this.buffers = new BufferPool(limits.putStreams());
         this.sweeper =
                 Executors.newSingleThreadScheduledExecutor(
@@ -303,6 +310,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                 store,
                 check,
                 sessions,
+                grants,
                 alarms,
                 PeerIdentity.current(),
                 (ServerCallStreamObserver<PutReply>) replies);
@@ -320,9 +328,11 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                     PeerIdentity peer = PeerIdentity.current();
                     ClientBudget budget = budgets.of(peer);
                     budget.acquire(Kind.CALLS, 1);
+                    answering.acquireUninterruptibly();
                     try {
                         return time.charged(peer, call);
                     } finally {
+                        answering.release();
                         budget.release(Kind.CALLS, 1);
                     }
                 });
@@ -466,6 +476,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                                 .setFreeBytes(usage.freeBytes())
                                 .setDiskBytes(usage.diskBytes())
                                 .setRoomBytes(usage.roomBytes())
+                                .setStreams(budgets.limits.streams())
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();
@@ -546,10 +557,13 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                         peer,
                         purpose,
                         accepted.operation(),
-                        commits.routed(ticket, purpose, request.getPool()));
+                        commits.routed(ticket, purpose, request.getPool()),
+                        request.getCanAsk());
         commits.admit(session, ticket);
         return OpenSessionReply.newBuilder()
                 .setSession(WireCodec.bytes(session.id))
+                .setAskFirst(session.asksFirst)
+                .setIdleSeconds((int) budgets.limits.sessionIdle().toSeconds())
                 .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                 .build();
     }

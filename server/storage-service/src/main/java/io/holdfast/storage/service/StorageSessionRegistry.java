@@ -46,6 +46,9 @@ final class StorageSessionRegistry {
         /** The store, as far as this session may use it. */
         final SessionScopedStore store;
 
+        /** Whether its uploads need {@link UploadGrants}. */
+        final boolean asksFirst;
+
         private final Spent spent;
         final ClientBudget budget;
         private final AtomicInteger uses = new AtomicInteger();
@@ -61,6 +64,7 @@ final class StorageSessionRegistry {
                 Purpose purpose,
                 UUID operation,
                 TicketBody ticket,
+                boolean asksFirst,
                 Spent spent,
                 ClientBudget budget,
                 Opening opening,
@@ -69,6 +73,7 @@ final class StorageSessionRegistry {
             this.purpose = purpose;
             this.operation = operation;
             this.ticket = ticket;
+            this.asksFirst = asksFirst;
             this.spent = spent;
             this.budget = budget;
 
@@ -184,6 +189,9 @@ final class StorageSessionRegistry {
 
     private static final long COMMIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
+    /** Backups that send without grants, which saves a round trip for each request. The other write streams are for replication and older agents. */
+    static final int UNASKED_BACKUPS = 12;
+
     /** An agent opens one for a job, and another one when the storage was out of reach. */
     static final int MAX_OPENED = 1_000;
 
@@ -256,7 +264,7 @@ final class StorageSessionRegistry {
 
     /** Opens one; the same operation of the same peer gets the same one again. */
     synchronized Session open(
-            PeerIdentity peer, Purpose purpose, UUID operation, TicketBody ticket) {
+            PeerIdentity peer, Purpose purpose, UUID operation, TicketBody ticket, boolean canAsk) {
         if (!operation.equals(NO_OPERATION)) {
             for (Session session : open.values()) {
                 if (session.operation.equals(operation)
@@ -299,6 +307,11 @@ final class StorageSessionRegistry {
                             purpose,
                             operation,
                             ticket,
+                            canAsk
+                                    && purpose == Purpose.BACKUP
+                                    && count(other ->
+                                            other.purpose == Purpose.BACKUP && !other.asksFirst)
+                                            >= UNASKED_BACKUPS,
                             spent,
                             budget,
                             opening,

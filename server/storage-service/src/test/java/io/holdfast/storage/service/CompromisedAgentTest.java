@@ -80,7 +80,7 @@ class CompromisedAgentTest extends StorageContract {
     /** Two clients use it up. */
     @Override
     StorageLimits limits() {
-        return new StorageLimits(8, Duration.ofMinutes(5), 4, 4, 16, 2 << 20, 2 * 14_000, 2);
+        return new StorageLimits(16, 8, Duration.ofMinutes(5), 4, 4, 16, 2 << 20, 2 * 14_000, 2);
     }
 
     /** One ticket opens many sessions, and each keeps bits for the frames that it knows: 4 kB here. */

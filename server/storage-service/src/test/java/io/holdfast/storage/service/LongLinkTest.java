@@ -74,7 +74,15 @@ class LongLinkTest {
                         tls,
                         Set::of,
                         new StorageLimits(
-                                4, Duration.ofMinutes(5), 8, readStreams, 8, 64 << 20, 64 << 20, 1),
+                                16,
+                                4,
+                                Duration.ofMinutes(5),
+                                8,
+                                readStreams,
+                                8,
+                                64 << 20,
+                                64 << 20,
+                                1),
                         new SecurityAlarmLog(InstantSource.system()),
                         System::nanoTime);
         open.add(service);

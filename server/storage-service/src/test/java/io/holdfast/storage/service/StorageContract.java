@@ -116,7 +116,7 @@ abstract class StorageContract {
 
     /** One client may use it all. */
     StorageLimits limits() {
-        return new StorageLimits(4, Duration.ofMinutes(5), 2, 2, 8, 1 << 20, 1 << 20, 1);
+        return new StorageLimits(16, 4, Duration.ofMinutes(5), 2, 2, 8, 1 << 20, 1 << 20, 1);
     }
 
     @AfterEach

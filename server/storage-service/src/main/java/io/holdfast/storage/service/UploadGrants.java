@@ -1,0 +1,38 @@
+package io.holdfast.storage.service;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Bounds the memory of all uploads that ask before they send, however many there are and however slow the disk is. Grants are
+ * given in the order of asking. A client has one at a time, so one that never uses its grant holds up nobody else. Thread-safe.
+ */
+final class UploadGrants {
+    private final Semaphore bytes;
+    private final Map<ClientBudget, Semaphore> clients = new ConcurrentHashMap<>();
+
+    UploadGrants(int totalBytes) {
+        this.bytes = new Semaphore(totalBytes, true);
+    }
+
+    /** Blocks until so many bytes are free. */
+    void acquire(ClientBudget client, int amount) {
+        turnOf(client).acquireUninterruptibly();
+        bytes.acquireUninterruptibly(amount);
+    }
+
+    void release(ClientBudget client, int amount) {
+        bytes.release(amount);
+        turnOf(client).release();
+    }
+
+    /** Requests that wait for memory now. */
+    int waiting() {
+        return bytes.getQueueLength();
+    }
+
+    private Semaphore turnOf(ClientBudget client) {
+        return clients.computeIfAbsent(client, _ -> new Semaphore(1, true));
+    }
+}
