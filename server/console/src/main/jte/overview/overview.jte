@@ -72,6 +72,9 @@
       </table>
       @if(model.status().openJobs() > model.running().size())<a href="/jobs?outcome=running">and ${model.status().openJobs() - model.running().size()} more</a>@endif
     @endif
+    @if(model.status().waiting() != null)
+      @for(var some : model.status().waiting())<p class="soft">${some.line()}.</p>@endfor
+    @endif
   </section>
   <section class="block" id="space" data-live aria-label="Storage" hidden="${model.stores().isEmpty()}">
     <header><h2>Storage</h2><a href="/storage">What is kept</a></header>

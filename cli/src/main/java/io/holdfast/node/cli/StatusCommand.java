@@ -154,6 +154,9 @@ final class StatusCommand extends ApiCommand {
                 text.append(link(s.link()));
             }
         }
+        if (s.waiting() != null) {
+            s.waiting().forEach(some -> text.append(some.line()).append('\n'));
+        }
         if (Verbose.isOn()) {
             text.append(
                     String.format(
@@ -175,7 +178,8 @@ final class StatusCommand extends ApiCommand {
         }
         text.append('\n').append(NodeCommand.table(s.members()));
         CliFormat.Table stores =
-                new CliFormat.Table("STORAGE", "SITE", "STATE", ">USED", ">CHUNKS", ">FREE");
+                new CliFormat.Table(
+                        "STORAGE", "SITE", "STATE", ">USED", ">CHUNKS", ">FREE", ">STREAMS");
         for (StatusView.Store store : s.stores()) {
             stores.row(
                     store.endpoint(),
@@ -183,7 +187,8 @@ final class StatusCommand extends ApiCommand {
                     !store.reachable() ? "no answer" : isDamaged(s, store) ? "DAMAGED" : "ok",
                     CliFormat.bytes(store.packBytes()),
                     CliFormat.count(store.chunks()),
-                    CliFormat.bytes(store.freeBytes()));
+                    CliFormat.bytes(store.freeBytes()),
+                    CliFormat.count(store.streams()));
         }
         if (!stores.isEmpty()) {
             text.append('\n').append(stores);

@@ -128,25 +128,22 @@ final class ScopedViews {
         return with(
                 all,
                 Map.of(
-                        "clients", scope.only(all.clients(), StatusView.ClientState::id),
+                        "clients",
+                        scope.only(all.clients(), StatusView.ClientState::id),
                         "needs",
-                                all.needs().stream()
-                                        .flatMap(need -> need(scope, need).stream())
-                                        .toList(),
+                        all.needs().stream().flatMap(need -> need(scope, need).stream()).toList(),
                         "alarms",
-                                all.alarms().stream()
-                                        .filter(a ->
-                                                client(a.subject()).filter(scope::has).isPresent())
-                                        .toList(),
-                        "openJobs", scope.only(scope.state().openJobs(), JobRecord::client).size(),
+                        all.alarms().stream()
+                                .filter(a -> client(a.subject()).filter(scope::has).isPresent())
+                                .toList(),
+                        "openJobs",
+                        scope.only(scope.state().openJobs(), JobRecord::client).size(),
                         "unprotectedPieces",
-                                scope.only(scope.state().unprotectedPieces(), JobRecord::client)
-                                        .size(),
+                        scope.only(scope.state().unprotectedPieces(), JobRecord::client).size(),
+                        "waiting",
+                        List.of(),
                         "notes",
-                                List.of(
-                                        "You are shown the clients of a "
-                                                + scope.rights().title()
-                                                + ".")));
+                        List.of("You are shown the clients of a " + scope.rights().title() + ".")));
     }
 
     /** What is wrong with the cluster concerns everybody; where its words may name other clients, they are left away. */

@@ -532,6 +532,8 @@ final class NodeServer implements AutoCloseable {
                         new SecureRandom());
         scheduler.startsWith(api::startScheduled);
         scheduler.heeds(jobs::isAtWork, pump::silent);
+        scheduler.admitsBy(jobs::capacityOf, jobs::isReading);
+        status.countsWaits(() -> Stream.concat(scheduler.waits(), jobs.waits()));
         services.takesUp(new BackupResumer(log, jobs, api::requireGreenIsPossible)::round);
         scheduler.rehearsesWith(api::rehearse);
         services.chronicles(

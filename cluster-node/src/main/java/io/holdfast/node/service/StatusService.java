@@ -11,6 +11,7 @@ import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobDrainPlanner;
+import io.holdfast.node.jobs.WaitReason;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.NodeRpcClients;
@@ -52,6 +53,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the cluster's status as this node sees it. Asks stores and catalogs at once, bounded in time. */
@@ -70,6 +72,7 @@ public final class StatusService {
     private final HealthCollector collector;
     private final InstantSource clock;
     private volatile Supplier<Optional<String>> keyring = Optional::empty;
+    private volatile Supplier<Stream<WaitReason>> waits = Stream::of;
     private final ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor();
     private @Nullable SiteStateMachineDriver controller;
 
@@ -103,6 +106,11 @@ public final class StatusService {
             SiteStateMachineDriver newController, Supplier<Optional<String>> keyringOnDisk) {
         keyring = keyringOnDisk;
         controller = newController;
+    }
+
+    /** Sets the source of what jobs wait for, which only the leader knows. */
+    public void countsWaits(Supplier<Stream<WaitReason>> ofLeader) {
+        waits = ofLeader;
     }
 
     private SiteStateMachineDriver controller() {
@@ -173,7 +181,8 @@ public final class StatusService {
                 record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailoverRequires().word(),
                 notes(state),
                 collector.alarms().stream().map(StatusService::alarm).toList(),
-                shipping.link(active, watch).orElse(null));
+                shipping.link(active, watch).orElse(null),
+                c.serves() ? WaitReason.count(waits.get()) : null);
     }
 
     private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {
@@ -367,7 +376,8 @@ public final class StatusService {
                     true,
                     s.frameBytes(),
                     s.frames(),
-                    s.freeBytes());
+                    s.freeBytes(),
+                    s.streams() == 0 ? -1 : s.streams());
         } catch (RemoteException e) {
             return silent(where, endpoint);
         }

@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  * @param alarms security alarms since each node's start (refused requests that indicate an attacker or a broken program), newest
  *     first
  * @param link absent in a cluster with one site
+ * @param waiting what jobs and due backups wait for; absent where the node that answers does not lead
  */
 public record StatusView(
         List<Need> needs,
@@ -81,7 +82,8 @@ public record StatusView(
         @Nullable String autoFailoverRequires,
         List<String> notes,
         List<Alarm> alarms,
-        @Nullable LinkView link) {
+        @Nullable LinkView link,
+        @Nullable List<Waiting> waiting) {
     /** Copies the lists. */
     public StatusView {
         members = List.copyOf(members);
@@ -91,9 +93,10 @@ public record StatusView(
         notes = List.copyOf(notes);
         needs = List.copyOf(needs);
         alarms = List.copyOf(alarms);
+        waiting = waiting == null ? null : List.copyOf(waiting);
     }
 
-    /** Without a link. */
+    /** Without a link, and without what jobs wait for. */
     public StatusView(
             List<Need> needs,
             UUID cluster,
@@ -160,6 +163,7 @@ public record StatusView(
                 autoFailoverRequires,
                 notes,
                 alarms,
+                null,
                 null);
     }
 
@@ -181,6 +185,19 @@ public record StatusView(
         /** All of it in one line. */
         public String line() {
             return what + ". Next: " + next;
+        }
+    }
+
+    /**
+     * Jobs that wait for the same thing. A scheduled backup counts from when it is due, before it has a job.
+     *
+     * @param kind as in {@code stream}, {@code schedule} or {@code agent}
+     * @param what they wait for, in words
+     */
+    public record Waiting(String kind, String what, int jobs) {
+        /** All of it in one sentence, without its full stop. */
+        public String line() {
+            return jobs + (jobs == 1 ? " job waits for " : " jobs wait for ") + what;
         }
     }
 
@@ -230,6 +247,7 @@ public record StatusView(
      * @param packBytes bytes in its packs; -1 when unknown
      * @param chunks frames in it; -1 when unknown
      * @param freeBytes of its file system; -1 when unknown
+     * @param streams backups that it takes at once; -1 when unknown
      */
     public record Store(
             String site,
@@ -237,7 +255,19 @@ public record StatusView(
             boolean reachable,
             long packBytes,
             long chunks,
-            long freeBytes) {}
+            long freeBytes,
+            int streams) {
+        /** With unknown streams. */
+        public Store(
+                String site,
+                String endpoint,
+                boolean reachable,
+                long packBytes,
+                long chunks,
+                long freeBytes) {
+            this(site, endpoint, reachable, packBytes, chunks, freeBytes, -1);
+        }
+    }
 
     /**
      * One catalog.

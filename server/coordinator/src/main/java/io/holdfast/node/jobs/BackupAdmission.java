@@ -55,9 +55,11 @@ final class BackupAdmission {
     private final Map<String, Integer> inLane = new HashMap<>();
     private final Map<String, Integer> ofOwner = new HashMap<>();
     private final Map<String, Long> served;
+    private final Map<String, Integer> free;
     private long lastServed;
 
-    private BackupAdmission(Map<String, Long> served) {
+    private BackupAdmission(Map<String, Long> served, Map<String, Integer> free) {
+        this.free = new HashMap<>(free);
         this.served = new HashMap<>(served);
         this.lastServed = served.values().stream().reduce(0L, Math::max);
     }
@@ -67,10 +69,15 @@ final class BackupAdmission {
      *
      * @param served for each owner, a number that is higher the later a backup of theirs began
      * @param places the most that may begin
+     * @param free the most that may begin in some of the lanes, whatever runs there
      */
     static List<Backup> next(
-            List<Backup> waiting, List<Backup> running, Map<String, Long> served, int places) {
-        BackupAdmission order = new BackupAdmission(served);
+            List<Backup> waiting,
+            List<Backup> running,
+            Map<String, Long> served,
+            int places,
+            Map<String, Integer> free) {
+        BackupAdmission order = new BackupAdmission(served, free);
         running.forEach(order::count);
         running.stream()
                 .filter(Backup::overdue)
@@ -87,6 +94,10 @@ final class BackupAdmission {
             left.removeIf(backup -> backup.client().equals(best.get().client()));
             begin.add(best.get());
             order.count(best.get());
+            best.get()
+                    .lanes()
+                    .keySet()
+                    .forEach(lane -> order.free.computeIfPresent(lane, (_, count) -> count - 1));
             order.served.put(best.get().owner(), ++order.lastServed);
         }
         return begin;
@@ -132,7 +143,8 @@ final class BackupAdmission {
         for (Map.Entry<String, Integer> lane : backup.lanes().entrySet()) {
             int most =
                     Math.min(lane.getValue(), kept.getOrDefault(lane.getKey(), Integer.MAX_VALUE));
-            if (inLane.getOrDefault(lane.getKey(), 0) >= most) {
+            if (inLane.getOrDefault(lane.getKey(), 0) >= most
+                    || free.getOrDefault(lane.getKey(), 1) <= 0) {
                 return false;
             }
         }

@@ -139,8 +139,7 @@ public final class BackupStartTimes {
         boolean mayWait =
                 plan.schedule().window().isPresent()
                         ? plan.open().equals(Optional.of(start))
-                        : isCrowded(lookup, plan.schedule())
-                                && lastActiveMicros() > now.minus(late).toEpochMilli() * 1000
+                        : lastActiveMicros() > now.minus(late).toEpochMilli() * 1000
                                 && lookup.state().jobsOf(client.id()).stream()
                                         .limit(1)
                                         .noneMatch(job -> job.state() == JobState.OPEN);
@@ -162,16 +161,12 @@ public final class BackupStartTimes {
         return lastActiveMicros;
     }
 
-    private static boolean isCrowded(StateQueries lookup, ScheduleResource schedule) {
-        return schedule.holdsBack() || lookup.clients().size() > DueBackupQueue.PLACES;
-    }
-
     /** From when on no backup begins for a start any more: its window has closed, or the next start has taken its place in the queue. */
     public static Instant over(StateQueries lookup, ScheduleResource schedule, Instant start) {
         if (schedule.window().isPresent()) {
             return closes(schedule, start);
         }
-        return isCrowded(lookup, schedule)
+        return schedule.holdsBack() || lookup.clients().size() > StorageCapacity.UNKNOWN.scheduled()
                 ? schedule.cron().next(start.atZone(schedule.zone())).toInstant()
                 : start;
     }

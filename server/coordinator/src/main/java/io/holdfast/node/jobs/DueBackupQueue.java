@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,14 +30,14 @@ import org.slf4j.LoggerFactory;
  * it from the cluster state, and a failover has fewer jobs to abort. Not thread-safe.
  */
 final class DueBackupQueue {
-    /** Scheduled backups at work at a time. The runner's other slots are left to restores, and to backups that people ask for. */
-    static final int PLACES = JobRunner.MAX_RUNNING - JobRunner.PART;
+    /** Open backups whose agents do not answer. They take no place, and fail within a minute. */
+    private static final int MAX_SILENT = 256;
 
-    /** The same with those whose agents do not answer: these take no place, and fail within a minute. */
-    static final int MOST_OPEN = 256;
+    /** Backups that have not read anything yet. Handshakes and first lookups cost most, and hundreds at once would time out. */
+    private static final int MAX_STARTING = 32;
 
-    /** For so long an agent that has not answered yet is taken to be there. */
-    private static final Duration CALLED = Duration.ofSeconds(3);
+    /** For so long an agent that has not answered yet is taken to be there, and a backup to be starting. */
+    private static final Duration CALLED = Duration.ofSeconds(10);
 
     /** A client's backups hold up others for so long within a day, or for a quarter of a window that is shorter than four times that. */
     private static final Duration SHARE = Duration.ofHours(1);
@@ -62,10 +63,18 @@ final class DueBackupQueue {
     private final Map<String, Long> served = new HashMap<>();
     private long starts;
 
+    /** One reason for each that could not begin in the last round. May be read by any thread. */
+    private volatile List<WaitReason> waits = List.of();
+
+    List<WaitReason> waits() {
+        return waits;
+    }
+
     void clear() {
         scheduled.clear();
         forRpo.clear();
         tried.clear();
+        waits = List.of();
     }
 
     /** Takes the place of the client's turn of an earlier start. */
@@ -85,6 +94,7 @@ final class DueBackupQueue {
      * Takes out those that begin now, in their order.
      *
      * @param isAtWork whether the agent of an open job has answered, and is not done
+     * @param isReading whether it has begun to read its source
      * @param silent catalogs whose clients wait: their backups could not be listed
      */
     List<DueBackup> take(
@@ -92,8 +102,11 @@ final class DueBackupQueue {
             BackupStartTimes turns,
             Instant now,
             Predicate<UUID> isAtWork,
-            Set<Endpoint> silent) {
+            Predicate<UUID> isReading,
+            Set<Endpoint> silent,
+            Function<Endpoint, StorageCapacity> capacities) {
         if (scheduled.isEmpty() && forRpo.isEmpty()) {
+            waits = List.of();
             return List.of();
         }
         List<JobRecord> open =
@@ -106,16 +119,10 @@ final class DueBackupQueue {
                                         || job.continues().isPresent())
                         .toList();
         long young = now.minus(CALLED).toEpochMilli() * 1000;
-        int atWork =
-                (int)
-                        own.stream()
-                                .filter(job ->
-                                        job.openedMicros() > young || isAtWork.test(job.id()))
-                                .count();
-        int places = Math.min(PLACES - atWork, MOST_OPEN - own.size());
-        if (places <= 0) {
-            return List.of();
-        }
+        List<JobRecord> atWork =
+                own.stream()
+                        .filter(job -> job.openedMicros() > young || isAtWork.test(job.id()))
+                        .toList();
         giveUp(lookup, turns);
         Map<UUID, DueBackup> ready = new HashMap<>(forRpo);
         scheduled.values().stream()
@@ -123,16 +130,44 @@ final class DueBackupQueue {
                 .forEach(turn -> ready.put(turn.client(), turn));
         own.forEach(job -> ready.remove(job.client()));
         Lanes lanes = new Lanes(lookup);
-        List<BackupAdmission.Backup> waiting =
-                ready.keySet().stream()
-                        .flatMap(id -> lookup.client(id).stream())
-                        .filter(client ->
-                                silent.isEmpty()
-                                        || lookup.now(lookup.catalog(client).address())
-                                                .filter(silent::contains)
-                                                .isEmpty())
-                        .map(lanes::of)
-                        .toList();
+        Map<Endpoint, Integer> free = new HashMap<>();
+        Function<Client, Endpoint> storageOf =
+                client -> {
+                    Endpoint storage = lanes.shared(client).storage();
+                    free.computeIfAbsent(storage, _ -> capacities.apply(storage).scheduled());
+                    return storage;
+                };
+        atWork.forEach(job ->
+                lookup.client(job.client())
+                        .map(storageOf)
+                        .ifPresent(storage -> free.merge(storage, -1, Integer::sum)));
+        Map<Endpoint, WaitReason> full = new HashMap<>();
+        List<WaitReason> reasons = new ArrayList<>();
+        List<BackupAdmission.Backup> waiting = new ArrayList<>();
+        for (Client client :
+                ready.keySet().stream().flatMap(id -> lookup.client(id).stream()).toList()) {
+            Endpoint storage = storageOf.apply(client);
+            if (lookup.state().draining().isPresent()) {
+                reasons.add(WaitReason.SWITCHOVER);
+            } else if (!silent.isEmpty()
+                    && lookup.now(lookup.catalog(client).address())
+                            .filter(silent::contains)
+                            .isPresent()) {
+                reasons.add(WaitReason.CATALOG);
+            } else if (free.getOrDefault(storage, 0) <= 0) {
+                reasons.add(full.computeIfAbsent(storage, WaitReason::stream));
+            } else if (atWork.size() >= JobSlots.OF_LEADER) {
+                reasons.add(WaitReason.LEADER);
+            } else if (own.size() - atWork.size() >= MAX_SILENT) {
+                reasons.add(WaitReason.SILENT_AGENTS);
+            } else {
+                waiting.add(lanes.of(client));
+            }
+        }
+        if (waiting.isEmpty()) {
+            waits = reasons;
+            return List.of();
+        }
         List<BackupAdmission.Backup> running =
                 open.stream()
                         .map(JobRecord::client)
@@ -143,16 +178,39 @@ final class DueBackupQueue {
                                         ? lanes.of(client).asOverdue()
                                         : lanes.of(client))
                         .toList();
+        int starting =
+                (int)
+                        own.stream()
+                                .filter(job ->
+                                        job.openedMicros() > young && !isReading.test(job.id()))
+                                .count();
+        int places = Math.min(MAX_STARTING - starting, JobSlots.OF_LEADER - atWork.size());
+        Map<String, Integer> freeInLanes = new HashMap<>();
+        free.forEach((storage, count) -> freeInLanes.put(Lanes.ofStorage(storage), count));
         List<DueBackup> begin = new ArrayList<>();
         for (BackupAdmission.Backup backup :
-                BackupAdmission.next(waiting, running, served, places)) {
-            DueBackup turn = Objects.requireNonNull(ready.get(backup.client()));
+                BackupAdmission.next(waiting, running, served, places, freeInLanes)) {
+            DueBackup turn = Objects.requireNonNull(ready.remove(backup.client()));
+            free.merge(
+                    storageOf.apply(lookup.client(turn.client()).orElseThrow()), -1, Integer::sum);
             served.put(backup.owner(), ++starts);
             forRpo.remove(turn.client());
             scheduled.remove(turn.client(), turn);
             turn.window().ifPresent(opened -> tried.put(turn.client(), opened));
             begin.add(turn);
         }
+        for (BackupAdmission.Backup backup : waiting) {
+            if (ready.containsKey(backup.client())) {
+                Endpoint storage = storageOf.apply(lookup.client(backup.client()).orElseThrow());
+                reasons.add(
+                        free.getOrDefault(storage, 0) <= 0
+                                ? full.computeIfAbsent(storage, WaitReason::stream)
+                                : begin.size() < places
+                                        ? WaitReason.SCHEDULE
+                                        : WaitReason.NEXT_ROUND);
+            }
+        }
+        waits = reasons;
         return begin;
     }
 
@@ -196,7 +254,7 @@ final class DueBackupQueue {
 
     /** The lanes of clients; those of a group are read once. */
     private static final class Lanes {
-        private record Shared(String storage, AtOnce most) {}
+        private record Shared(Endpoint storage, AtOnce most) {}
 
         private final StateQueries lookup;
         private final Map<String, Shared> groups = new HashMap<>();
@@ -215,17 +273,26 @@ final class DueBackupQueue {
                     .orElse(0L);
         }
 
+        static String ofStorage(Endpoint storage) {
+            return "storage " + storage;
+        }
+
+        Shared shared(Client client) {
+            return groups.computeIfAbsent(
+                    client.view().group(),
+                    _ -> {
+                        Endpoint storage = lookup.device(client).storage();
+                        return new Shared(
+                                lookup.now(storage).orElse(storage),
+                                JobScheduler.schedule(lookup, client)
+                                        .map(ScheduleResource::atOnce)
+                                        .orElse(AtOnce.UNLIMITED));
+                    });
+        }
+
         BackupAdmission.Backup of(Client client) {
             ClientResource view = client.view();
-            Shared shared =
-                    groups.computeIfAbsent(
-                            view.group(),
-                            _ ->
-                                    new Shared(
-                                            "storage " + lookup.device(client).storage(),
-                                            JobScheduler.schedule(lookup, client)
-                                                    .map(ScheduleResource::atOnce)
-                                                    .orElse(AtOnce.UNLIMITED)));
+            Shared shared = shared(client);
             Endpoint agent =
                     lookup.state().epoch().site() == Site.DR
                             ? view.drAddress().orElse(view.address())
@@ -238,7 +305,7 @@ final class DueBackupQueue {
                     Map.of(
                             "group " + view.group(),
                             shared.most().perGroup(),
-                            shared.storage(),
+                            ofStorage(shared.storage()),
                             shared.most().perStorage(),
                             "network " + BackupAdmission.network(agent.host()),
                             shared.most().perNetwork()));

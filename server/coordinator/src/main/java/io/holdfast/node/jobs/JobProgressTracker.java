@@ -74,6 +74,8 @@ public final class JobProgressTracker {
     /** Bytes that are written before the files are added up again. */
     private long untilLook;
 
+    private int running;
+
     public JobProgressTracker(Path folder) {
         this(folder, MAX_DISK_BYTES);
     }
@@ -190,13 +192,20 @@ public final class JobProgressTracker {
         }
     }
 
-    /** Shows in a job's phase that its agent cannot be reached, until that reports progress. */
-    synchronized void waitsForAgent(UUID job) {
+    /** Shows in a job's phase why it has not begun. */
+    synchronized void waitsFor(UUID job, String what) {
         TrackedJob heard = heard(job);
-        heard.progress =
-                heard.progress.toBuilder()
-                        .setPhase(JobView.Progress.WAITS + "its agent, which does not answer")
-                        .build();
+        heard.progress = heard.progress.toBuilder().setPhase(JobView.Progress.WAITS + what).build();
+    }
+
+    synchronized void waitsNoMore(UUID job) {
+        TrackedJob heard = heard(job);
+        heard.progress = heard.progress.toBuilder().clearPhase().build();
+    }
+
+    /** Keeps so many jobs in memory beside the {@value #MAX_JOBS}. */
+    synchronized void makeRoomFor(int runningJobs) {
+        running = runningJobs;
     }
 
     void error(UUID job, String message) {
@@ -292,7 +301,7 @@ public final class JobProgressTracker {
                 oldest.remove();
             }
         }
-        while (jobs.size() > MAX_JOBS || jobs.size() > 1 && bytes > MAX_BYTES) {
+        while (jobs.size() > MAX_JOBS + running || jobs.size() > 1 && bytes > MAX_BYTES) {
             bytes -= jobs.pollFirstEntry().getValue().bytes;
         }
     }

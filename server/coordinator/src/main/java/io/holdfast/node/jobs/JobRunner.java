@@ -21,6 +21,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
@@ -37,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,18 +46,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the cluster's open jobs while this node leads the active site: sends orders to agents, follows them, and writes each outcome
  * to the catalog and to Raft before the agent may discard it. Orders are rebuilt from the cluster state, so a new leader attaches
- * to running jobs. Each job has a virtual thread; at most {@value #MAX_RUNNING} run at once, and {@value #PART} per client. A job
+ * to running jobs. Each job has a virtual thread, and runs once it has its {@link JobSlots}. A job
  * whose agent ignores a stop request or stops reporting is ended without it ({@link AgentTimeouts}). A job takes a slot only once
  * its agent responds, so dead agents delay others by at most ten seconds per {@value #MAX_CALLED} unreachable machines.
  */
 public final class JobRunner implements AutoCloseable {
-    /** Jobs that are ordered at the same time; the others wait. */
-    static final int MAX_RUNNING = 16;
-
-    /** The maximum number of running jobs per client. */
-    static final int PART = 4;
-
-    /** Jobs whose agents are being called, or have answered and wait for a slot: each takes a connection. */
+    /** Backups whose agents are being called: each takes a connection. */
     private static final int MAX_CALLED = 512;
 
     private static final Duration CALL = Duration.ofSeconds(10);
@@ -80,11 +76,9 @@ public final class JobRunner implements AutoCloseable {
     /** Left to the next leader. */
     private final Set<UUID> stuck = ConcurrentHashMap.newKeySet();
 
-    private final Semaphore slots = new Semaphore(MAX_RUNNING, true);
+    private final StorageCapacityCache capacities;
+    private final JobSlots slots;
     private final Semaphore lobby = new Semaphore(MAX_CALLED, true);
-
-    /** Each client's part of the slots: one whose agent never ends a job takes no more. */
-    private final Map<UUID, Semaphore> parts = new ConcurrentHashMap<>();
 
     private volatile BooleanSupplier commands = () -> true;
     private volatile Preparation preparation = (_, _) -> {};
@@ -116,8 +110,13 @@ public final class JobRunner implements AutoCloseable {
         /** From its agent's first answer until it leaves its slot. */
         volatile boolean atWork;
 
+        volatile boolean reads;
+
         /** See {@link JobRunner#failFast}. */
         volatile boolean failsFast;
+
+        /** Null while it does not wait. */
+        volatile @Nullable WaitReason waitsFor;
 
         // These four are of its own thread.
         boolean hasSlot;
@@ -163,6 +162,8 @@ public final class JobRunner implements AutoCloseable {
         this.overtakenAfter = overtakenAfter;
         this.log = log;
         this.peers = peers;
+        this.capacities = new StorageCapacityCache(peers);
+        this.slots = new JobSlots(capacities::of);
         this.journal = journal;
         this.alarms = alarms;
         this.ends = new JobFinalizer(log, peers, journal, alarms, lostAfter);
@@ -193,6 +194,7 @@ public final class JobRunner implements AutoCloseable {
         if (!working) {
             return;
         }
+        journal.makeRoomFor(running.size());
         running.computeIfAbsent(
                 job,
                 id -> {
@@ -258,6 +260,7 @@ public final class JobRunner implements AutoCloseable {
     /** Ends the jobs whose agents have used up their time, or are revoked. Called repeatedly. */
     void endOverdue() {
         peers.cutRevoked(); // their jobs dial again, and refuse who answers
+        slots.refresh();
 
         for (Map.Entry<UUID, Follower> entry : running.entrySet()) {
             Follower follower = entry.getValue();
@@ -298,6 +301,22 @@ public final class JobRunner implements AutoCloseable {
         return follower != null && follower.atWork;
     }
 
+    /** Whether a job's agent has reported that it reads. */
+    public boolean isReading(UUID job) {
+        Follower follower = running.get(job);
+        return follower != null && follower.reads;
+    }
+
+    /** Blocks briefly when a storage is asked for the first time. */
+    public StorageCapacity capacityOf(Endpoint storage) {
+        return capacities.of(storage);
+    }
+
+    /** One reason for each open job that waits. */
+    public Stream<WaitReason> waits() {
+        return running.values().stream().flatMap(follower -> Stream.ofNullable(follower.waitsFor));
+    }
+
     /** Whether no job is being followed. */
     public boolean idle() {
         return running.isEmpty();
@@ -312,19 +331,15 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private void runGuarded(UUID id, Follower follower) {
-        try {
-            Semaphore part =
-                    log.state()
-                            .job(id)
-                            .map(job ->
-                                    parts.computeIfAbsent(job.client(), c -> new Semaphore(PART)))
-                            .orElseGet(() -> new Semaphore(1));
-            part.acquire();
-            try {
-                run(id, follower);
-            } finally {
-                leaveSlot(follower);
-                part.release();
+        Optional<JobRecord> job = log.state().job(id);
+        boolean backup = job.filter(JobRunner::isBackup).isPresent();
+        Consumer<WaitReason> waits = reason -> waits(id, follower, reason);
+        try (JobSlots.Claim part = slots.new Claim(backup, waits);
+                JobSlots.Claim slot = slots.new Claim(backup, waits)) {
+            if (job.isPresent()) {
+                part.ofClient(job.get().client());
+                goesOn(id, follower);
+                run(id, follower, slot);
             }
         } catch (InterruptedException e) {
             LOG.info("Job {} is left to the next leader", id);
@@ -333,6 +348,22 @@ public final class JobRunner implements AutoCloseable {
             giveUp(id, e);
         } finally {
             running.remove(id);
+        }
+    }
+
+    private static boolean isBackup(JobRecord job) {
+        return job.kind().equals("backup");
+    }
+
+    private void waits(UUID id, Follower follower, WaitReason reason) {
+        follower.waitsFor = reason;
+        journal.waitsFor(id, reason.what());
+    }
+
+    private void goesOn(UUID id, Follower follower) {
+        if (follower.waitsFor != null) {
+            follower.waitsFor = null;
+            journal.waitsNoMore(id);
         }
     }
 
@@ -367,7 +398,7 @@ public final class JobRunner implements AutoCloseable {
         commands = mayCommand;
     }
 
-    private void run(UUID id, Follower follower) throws InterruptedException {
+    private void run(UUID id, Follower follower, JobSlots.Claim slot) throws InterruptedException {
         follower.silentSince = System.nanoTime();
         while (working) {
             if (!commands.getAsBoolean()) {
@@ -384,7 +415,7 @@ public final class JobRunner implements AutoCloseable {
                     return;
                 }
                 if (!follower.hasSlot) {
-                    takeSlot(record.get(), follower);
+                    takeSlot(record.get(), follower, slot);
                     continue; // it may have ended meanwhile
                 }
                 if (!follower.isPrepared) {
@@ -395,7 +426,9 @@ public final class JobRunner implements AutoCloseable {
                     continue; // the same
                 }
                 Outcome outcome = order(record.get(), follower);
-                leaveSlot(follower); // a silent catalog holds up its own clients alone
+                follower.atWork = false;
+                follower.hasSlot = false;
+                slot.close(); // a silent catalog holds up its own clients alone
                 if (follower.ends.compareAndSet(false, true)) {
                     ends.end(record.get(), believed(record.get(), outcome, follower));
                 }
@@ -447,9 +480,12 @@ public final class JobRunner implements AutoCloseable {
                     Thread.sleep(RETRY_PAUSE); // it may be at work, so it keeps its slot
                 } else {
                     if (unreached) {
-                        journal.waitsForAgent(id);
+                        follower.waitsFor = WaitReason.AGENT;
+                        journal.waitsFor(id, "its agent, which does not answer");
                     }
-                    leaveSlot(follower);
+                    follower.atWork = false;
+                    follower.hasSlot = false;
+                    slot.close();
                     Thread.sleep(RETRY_PAUSE.plusNanos(silent / 10));
                 }
             }
@@ -484,48 +520,45 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** Waits for a slot, if the agent is there. The time in a queue is not its silence. */
-    private void takeSlot(JobRecord job, Follower follower)
+    private void takeSlot(JobRecord job, Follower follower, JobSlots.Claim slot)
             throws RemoteException, InterruptedException {
-        queue(lobby, follower);
-        try {
-            requireAnswer(job);
-            follower.atWork = true;
-            queue(slots, follower);
-            follower.hasSlot = true;
-        } finally {
-            lobby.release();
-        }
-    }
-
-    private static void queue(Semaphore places, Follower follower) throws InterruptedException {
+        boolean queues = isBackup(job); // dead agents delay no restore
         long from = System.nanoTime();
-        places.acquire();
+        if (queues) {
+            lobby.acquire();
+        }
         follower.silentSince += System.nanoTime() - from;
+        boolean oldAgent;
+        try {
+            oldAgent = isOldAgent(job);
+        } finally {
+            if (queues) {
+                lobby.release();
+            }
+        }
+        follower.atWork = true;
+        from = System.nanoTime();
+        Job.Pair pair = job.job().pairs().getFirst();
+        Endpoint storage = (isBackup(job) ? pair.output() : pair.input()).endpoint();
+        slot.atStorage(StateQueries.in(log.state()).now(storage).orElse(storage), oldAgent);
+        follower.silentSince += System.nanoTime() - from;
+        follower.hasSlot = true;
+        goesOn(job.id(), follower);
     }
 
-    /** A refusal is an answer: the order will meet it, too. */
-    private void requireAnswer(JobRecord job) throws RemoteException {
+    /** Calls the agent. A refusal is an answer: the order will meet it, too. */
+    private boolean isOldAgent(JobRecord job) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(StateQueries.in(log.state()), job);
         try {
-            var _ =
-                    peers.agent(agent, job.client(), CALL)
-                            .describe(
-                                    DescribeRequest.newBuilder()
-                                            .setContext(peers.context())
-                                            .build());
+            return !peers.agent(agent, job.client(), CALL)
+                    .describe(DescribeRequest.newBuilder().setContext(peers.context()).build())
+                    .getCanAsk();
         } catch (StatusRuntimeException e) {
             RemoteException remote = AgentReportTruncator.refusal(e);
             if (!(remote instanceof RemoteException.Refused)) {
                 throw remote;
             }
-        }
-    }
-
-    private void leaveSlot(Follower follower) {
-        follower.atWork = false;
-        if (follower.hasSlot) {
-            follower.hasSlot = false;
-            slots.release();
+            return false;
         }
     }
 
@@ -600,9 +633,12 @@ public final class JobRunner implements AutoCloseable {
                 heard = true;
                 follower.patience.heard(System.nanoTime());
                 switch (event.getEventCase()) {
-                    case PROGRESS ->
-                            journal.progress(
-                                    job.id(), AgentReportTruncator.brief(event.getProgress()));
+                    case PROGRESS -> {
+                        follower.reads =
+                                event.getProgress().getFiles() > 0
+                                        || event.getProgress().getBytesRead() > 0;
+                        journal.progress(job.id(), AgentReportTruncator.brief(event.getProgress()));
+                    }
                     case LOG -> journal.line(job.id(), AgentReportTruncator.brief(event.getLog()));
                     case OUTCOME -> {
                         Outcome outcome = AgentReportTruncator.brief(event.getOutcome());
@@ -639,7 +675,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** The order of an open job, with its ticket. */
     public JobOrder orderOf(StateQueries lookup, JobRecord job) throws RemoteException {
-        if (job.kind().equals("backup")) {
+        if (isBackup(job)) {
             JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
             return withTicket(
                     order,

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -71,7 +72,9 @@ public final class JobScheduler {
     private Set<UUID> survivors = Set.of();
     private final DueBackupQueue waiting = new DueBackupQueue();
     private Predicate<UUID> isAtWork = _ -> true;
+    private Predicate<UUID> isReading = _ -> true;
     private Supplier<Set<Endpoint>> silentCatalogs = Set::of;
+    private Function<Endpoint, StorageCapacity> capacities = _ -> StorageCapacity.UNKNOWN;
 
     /** A scheduler of what the cluster state says, as of now. */
     public JobScheduler(Supplier<ClusterState> record, InstantSource clock) {
@@ -92,6 +95,17 @@ public final class JobScheduler {
     public void heeds(Predicate<UUID> atWork, Supplier<Set<Endpoint>> silent) {
         isAtWork = atWork;
         silentCatalogs = silent;
+    }
+
+    /** What storages take, and which jobs have got past their start. */
+    public void admitsBy(Function<Endpoint, StorageCapacity> ofStorages, Predicate<UUID> reading) {
+        isReading = reading;
+        capacities = ofStorages;
+    }
+
+    /** One reason for each due backup that has no job yet. Does not block. */
+    public Stream<WaitReason> waits() {
+        return waiting.waits().stream();
     }
 
     /** Queues what became due since the last round, and starts as many as there are places for. */
@@ -141,10 +155,8 @@ public final class JobScheduler {
                                     .ifPresent(opened -> queue(lookup, turns, client, opened)));
             waiting.forRpo(forRpo(lookup, now));
         }
-        if (lookup.state().draining().isEmpty()) {
-            waiting.take(lookup, turns, now, isAtWork, silentCatalogs.get())
-                    .forEach(turn -> fire(lookup, turn));
-        }
+        waiting.take(lookup, turns, now, isAtWork, isReading, silentCatalogs.get(), capacities)
+                .forEach(turn -> fire(lookup, turn));
     }
 
     private static Stream<Client> backed(StateQueries lookup) {

@@ -51,10 +51,10 @@ class BackupAdmissionTest {
                         .mapToObj(n -> backup(n, false, n < 18 ? "large" : "small", Map.of()))
                         .toList();
 
-        assertThat(BackupAdmission.next(waiting, List.of(), Map.of(), 5))
+        assertThat(BackupAdmission.next(waiting, List.of(), Map.of(), 5, Map.of()))
                 .extracting(Backup::owner)
                 .containsExactly("large", "small", "large", "small", "large");
-        assertThat(BackupAdmission.next(waiting, List.of(), Map.of("large", 7L), 1))
+        assertThat(BackupAdmission.next(waiting, List.of(), Map.of("large", 7L), 1, Map.of()))
                 .as("one place, in turn")
                 .containsExactly(waiting.get(18));
     }
@@ -69,7 +69,7 @@ class BackupAdmissionTest {
                         backup(3, false, "a", Map.of("disk", 3)),
                         backup(4, false, "a", Map.of("disk", 3)));
 
-        assertThat(BackupAdmission.next(waiting, List.of(running), Map.of(), 9))
+        assertThat(BackupAdmission.next(waiting, List.of(running), Map.of(), 9, Map.of()))
                 .containsExactly(waiting.get(1));
     }
 
@@ -146,7 +146,8 @@ class BackupAdmissionTest {
                             waiting,
                             running.stream().map(Ending::backup).toList(),
                             served,
-                            DueBackupQueue.PLACES - running.size())) {
+                            StorageCapacity.UNKNOWN.scheduled() - running.size(),
+                            Map.of())) {
                 assertThat(fits(next, running)).as("seed %d: within its limits", seed).isTrue();
                 assertThat(
                                 next.critical()
@@ -170,7 +171,7 @@ class BackupAdmissionTest {
                 served.put(next.owner(), ++starts);
                 startsByHour[(int) (now / 3600)]++;
             }
-            assertThat(running.size()).isLessThanOrEqualTo(DueBackupQueue.PLACES);
+            assertThat(running.size()).isLessThanOrEqualTo(StorageCapacity.UNKNOWN.scheduled());
             assertThat(now < 2 * 3600 || waiting.stream().noneMatch(Backup::critical))
                     .as("seed %d: critical ones early", seed)
                     .isTrue();

@@ -150,7 +150,7 @@ class FleetSchedulerTest {
     @Test
     void afterAFailoverCriticalClientsGoFirstAndNobodyIsLeftOut() {
         run(Duration.ofMinutes(10), false);
-        assertThat(begun).hasSize(DueBackupQueue.PLACES);
+        assertThat(begun).hasSize(StorageCapacity.UNKNOWN.scheduled());
         assertThat(late()).as("who waits behind others is not missed").isEmpty();
         JobRecord safe = cluster.markProtected(cluster.complete(begun.get(5)));
         cluster.complete(begun.get(6)); // its piece has not reached DR
@@ -159,7 +159,7 @@ class FleetSchedulerTest {
         cluster = cluster.failover(new Epoch(2, Site.DR));
         scheduler = leader();
         run(Duration.ofMinutes(1), false);
-        assertThat(begun).as("no stampede").hasSize(DueBackupQueue.PLACES);
+        assertThat(begun).as("no stampede").hasSize(StorageCapacity.UNKNOWN.scheduled());
         assertThat(begun.subList(0, 4)).allMatch(this::isCritical);
         run(Duration.ofMinutes(2), true);
         scheduler = leader();
@@ -198,6 +198,47 @@ class FleetSchedulerTest {
                 .extracting(JobRecord::client)
                 .hasSize(39)
                 .doesNotContain(cancelled.client());
+    }
+
+    @Test
+    void asManyBeginAsTheStorageTakesAndTheOthersSayWhy() {
+        scheduler.admitsBy(_ -> new StorageCapacity(2, 16), _ -> true);
+        run(Duration.ofMinutes(10), false);
+        assertThat(begun).hasSize(2).allMatch(this::isCritical);
+        assertThat(late()).isEmpty();
+        assertThat(waits()).containsExactly("stream 38");
+
+        scheduler.admitsBy(_ -> new StorageCapacity(34, 16), _ -> true);
+        run(Duration.ofSeconds(10), false);
+        assertThat(begun).as("four are left for manual backups").hasSize(30);
+        assertThat(waits()).containsExactly("stream 10");
+    }
+
+    @Test
+    void backupsThatAreSlowToStartSlowTheNextOnes() {
+        scheduler.admitsBy(_ -> new StorageCapacity(100, 16), _ -> false);
+        run(Duration.ofSeconds(10), false);
+        now = now.plusSeconds(1);
+        scheduler.round();
+        assertThat(waits()).containsExactly("start 8");
+
+        run(Duration.ofSeconds(10), false);
+        assertThat(begun).as("a slow hook holds up nobody for long").hasSize(40);
+    }
+
+    @Test
+    void aSchedulesLimitIsToldApartFromAFullStorage() {
+        plan(Map.of("cron", "0 22 * * *", "perNetwork", "3"));
+        run(Duration.ofMinutes(1), false);
+        assertThat(waits()).containsExactly("schedule 34");
+        run(Duration.ofMinutes(2), true);
+        assertThat(waits()).isEmpty();
+    }
+
+    private List<String> waits() {
+        return WaitReason.count(scheduler.waits()).stream()
+                .map(some -> some.kind() + " " + some.jobs())
+                .toList();
     }
 
     @Test
@@ -311,7 +352,7 @@ class FleetSchedulerTest {
     void whoFeignsAMoveGetsNoneOfThePlacesThatAreLeftToRestores() {
         plan(Map.of("cron", "0,1,2,3,4 22 * * *"));
         UUID thief = cluster.lookup().client("c9").id();
-        for (int start = 0; start < JobRunner.PART; start++) {
+        for (int start = 0; start < JobSlots.PER_CLIENT; start++) {
             runBeside(thief, Duration.ofSeconds(start == 0 ? 50 : 60));
             for (JobRecord job : cluster.state().openJobs()) {
                 if (job.continues().isEmpty()) {
@@ -330,7 +371,7 @@ class FleetSchedulerTest {
 
         run(Duration.ofSeconds(30), false);
 
-        assertThat(cluster.state().openJobs()).hasSize(DueBackupQueue.PLACES);
+        assertThat(cluster.state().openJobs()).hasSize(StorageCapacity.UNKNOWN.scheduled());
         assertThat(cluster.state().openJobs()).filteredOn(j -> j.client().equals(thief)).hasSize(1);
     }
 }

@@ -570,10 +570,10 @@ class JobRunnerTest {
     void oneClientLeavesSlotsToOthers() throws Exception {
         AtomicInteger now = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
-        CyclicBarrier together = new CyclicBarrier(JobRunner.PART);
+        CyclicBarrier together = new CyclicBarrier(JobSlots.PER_CLIENT);
         RaftClusterStateStore log =
                 backups(
-                        2 * JobRunner.PART,
+                        2 * JobSlots.PER_CLIENT,
                         crit(),
                         order -> {
                             most.accumulateAndGet(now.incrementAndGet(), Math::max);
@@ -582,7 +582,7 @@ class JobRunnerTest {
                             return Outcome.newBuilder().setState(Outcome.State.FAILED);
                         });
         eventually("all have ended", () -> log.state().openJobs().isEmpty());
-        assertThat(most).hasValue(JobRunner.PART);
+        assertThat(most).hasValue(JobSlots.PER_CLIENT);
     }
 
     /** Else it would go on for ever, twice a second, until the record has no other jobs. */

@@ -1,0 +1,116 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.standard.Endpoint;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The places that running jobs take, each given in the order of asking. Backups and restores share none. Thread-safe. */
+final class JobSlots {
+    /** The running backups of one client, and its running restores: one whose agent never ends a job takes no more. */
+    static final int PER_CLIENT = 4;
+
+    /** Their uploads cannot wait for grants, so each needs one of a storage's few write streams. */
+    static final int OLD_AGENTS = 16;
+
+    /** The backups that this process follows at once, each with a connection, its progress and its log. */
+    static final int OF_LEADER =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 500_000, 64, 100_000);
+
+    private record Key(Object owner, boolean backup) {}
+
+    /** A semaphore whose number of places can change. */
+    private static final class Places extends Semaphore {
+        private int size;
+
+        Places(int size) {
+            super(size, true);
+            this.size = size;
+        }
+
+        synchronized void resize(int next) {
+            reducePermits(Math.max(0, size - next));
+            release(Math.max(0, next - size));
+            size = next;
+        }
+    }
+
+    private final Function<Endpoint, StorageCapacity> capacities;
+    private final Map<Key, Places> clients = new ConcurrentHashMap<>();
+    private final Map<Key, Places> storages = new ConcurrentHashMap<>();
+    private final Places oldAgents = new Places(OLD_AGENTS);
+    private final Places leader = new Places(OF_LEADER);
+
+    JobSlots(Function<Endpoint, StorageCapacity> capacities) {
+        this.capacities = capacities;
+    }
+
+    /** Lets waiting jobs have the places that their storages have gained. */
+    void refresh() {
+        storages.forEach((key, places) -> {
+            if (places.hasQueuedThreads()) {
+                places.resize(size(key));
+            }
+        });
+    }
+
+    private int size(Key storage) {
+        StorageCapacity capacity = capacities.apply((Endpoint) storage.owner);
+        return storage.backup ? capacity.backups() : capacity.restores();
+    }
+
+    /** The places of one job. For one thread. */
+    final class Claim implements AutoCloseable {
+        private final boolean backup;
+        private final Consumer<WaitReason> waits;
+        private final Deque<Places> held = new ArrayDeque<>();
+
+        /** @param waits is told why, before this claim blocks */
+        Claim(boolean backup, Consumer<WaitReason> waits) {
+            this.backup = backup;
+            this.waits = waits;
+        }
+
+        void ofClient(UUID client) throws InterruptedException {
+            take(
+                    clients.computeIfAbsent(new Key(client, backup), _ -> new Places(PER_CLIENT)),
+                    WaitReason.CLIENT);
+        }
+
+        void atStorage(Endpoint storage, boolean oldAgent) throws InterruptedException {
+            if (backup && oldAgent) {
+                take(oldAgents, WaitReason.OLD_AGENT);
+            }
+            Key key = new Key(storage, backup);
+            Places places = storages.computeIfAbsent(key, _ -> new Places(0));
+            places.resize(size(key));
+            take(places, backup ? WaitReason.stream(storage) : WaitReason.restore(storage));
+            if (backup) {
+                take(leader, WaitReason.LEADER);
+            }
+        }
+
+        private void take(Places places, WaitReason reason) throws InterruptedException {
+            if (!places.tryAcquire(
+                    0, TimeUnit.SECONDS)) { // unlike tryAcquire(), it overtakes nobody
+                waits.accept(reason);
+                places.acquire();
+            }
+            held.push(places);
+        }
+
+        /** Frees its places; it may take new ones. */
+        @Override
+        public void close() {
+            while (!held.isEmpty()) {
+                held.pop().release();
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.holdfast.node.jobs;
+
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Asks storages for their {@link StorageCapacity} while jobs need it. A silent one keeps what it said last. Thread-safe. */
+final class StorageCapacityCache {
+    private static final Logger LOG = LoggerFactory.getLogger(StorageCapacityCache.class);
+    private static final long PATIENCE_SECONDS = 2;
+
+    private final NodeRpcClients peers;
+    private final Map<Endpoint, StorageCapacity> known = new ConcurrentHashMap<>();
+    private final LoadingCache<Endpoint, CompletableFuture<?>> lookups =
+            CacheBuilder.newBuilder()
+                    .expireAfterWrite(Duration.ofSeconds(5))
+                    .build(CacheLoader.from(this::lookup));
+
+    StorageCapacityCache(NodeRpcClients peers) {
+        this.peers = peers;
+    }
+
+    /** Blocks briefly for the first answer of a storage, and never for later ones. */
+    StorageCapacity of(Endpoint storage) {
+        CompletableFuture<?> lookup = lookups.getUnchecked(storage);
+        if (!known.containsKey(storage)) {
+            var _ = lookup.join();
+        }
+        return known.computeIfAbsent(storage, _ -> StorageCapacity.UNKNOWN);
+    }
+
+    private CompletableFuture<?> lookup(Endpoint storage) {
+        Runnable ask =
+                () -> {
+                    try {
+                        known.put(storage, StorageCapacity.of(peers.storage(storage).status()));
+                    } catch (RemoteException | RuntimeException e) {
+                        LOG.debug(
+                                "Storage {} does not tell its streams: {}",
+                                storage,
+                                e.getMessage());
+                    }
+                };
+        return CompletableFuture.runAsync(ask, Thread::startVirtualThread)
+                .completeOnTimeout(null, PATIENCE_SECONDS, TimeUnit.SECONDS);
+    }
+}

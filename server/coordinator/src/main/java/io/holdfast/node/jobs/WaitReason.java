@@ -1,0 +1,58 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.Endpoint;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What a job or a due backup waits for; see {@link StatusView.Waiting}. */
+public record WaitReason(String kind, String what) {
+    static final WaitReason AGENT = new WaitReason("agent", "an agent that does not answer");
+    static final WaitReason CLIENT = new WaitReason("client", "earlier jobs of the same client");
+    static final WaitReason OLD_AGENT =
+            new WaitReason(
+                    "old-agent",
+                    "one of the "
+                            + JobSlots.OLD_AGENTS
+                            + " places for agents of 0.2; upgrade them for more");
+    static final WaitReason LEADER =
+            new WaitReason(
+                    "leader",
+                    "the leader, whose heap (-Xmx) takes "
+                            + JobSlots.OF_LEADER
+                            + " backups at once");
+    static final WaitReason SILENT_AGENTS =
+            new WaitReason("silent-agents", "the end of many jobs whose agents do not answer");
+    static final WaitReason CATALOG = new WaitReason("catalog", "a catalog that does not answer");
+    static final WaitReason SCHEDULE =
+            new WaitReason("schedule", "a schedule's limit per group, storage or network");
+    static final WaitReason NEXT_ROUND =
+            new WaitReason("start", "others that are just being started");
+    static final WaitReason SWITCHOVER = new WaitReason("switchover", "the end of the switchover");
+
+    static WaitReason stream(Endpoint storage) {
+        return new WaitReason("stream", "a free stream at storage " + storage);
+    }
+
+    static WaitReason restore(Endpoint storage) {
+        return new WaitReason("restore", "other restores from storage " + storage);
+    }
+
+    /** Counts equal ones; the most frequent comes first. */
+    public static List<StatusView.Waiting> count(Stream<WaitReason> all) {
+        return all
+                .collect(Collectors.groupingBy(reason -> reason, Collectors.counting()))
+                .entrySet()
+                .stream()
+                .map(one ->
+                        new StatusView.Waiting(
+                                one.getKey().kind, one.getKey().what, one.getValue().intValue()))
+                .sorted(
+                        Comparator.comparingInt(StatusView.Waiting::jobs)
+                                .reversed()
+                                .thenComparing(StatusView.Waiting::what))
+                .toList();
+    }
+}
