@@ -39,9 +39,10 @@ final class BenchCluster implements AutoCloseable {
      *
      * @param oneWay how much later a packet arrives at another site; null for a cluster at the loopback
      *     addresses of the worked example, where nothing is late
+     * @param options of the JVMs of servers at loopback addresses
      * @throws FaultUnavailable where no packet can be late, with the reason
      */
-    static BenchCluster start(String profile, @Nullable Duration oneWay)
+    static BenchCluster start(String profile, @Nullable Duration oneWay, String... options)
             throws IOException, CommandFailed, FaultUnavailable {
         Path folder = Files.createTempDirectory("holdfast-bench-");
         try {
@@ -51,7 +52,8 @@ final class BenchCluster implements AutoCloseable {
                             ? new LoopbackEnvironment(
                                     new ClusterProcesses(
                                             folder.resolve("logs"), () -> delete(folder)),
-                                    programs)
+                                    programs,
+                                    options)
                             : WanEnvironment.lay(
                                     NamespaceBackend.createHere(folder, () -> delete(folder)),
                                     programs,

@@ -2,16 +2,16 @@ package io.holdfast.chaos.bench;
 
 import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.ProgramCommandLines;
-import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntFunction;
 
 /**
- * Many clients: each has a tiny tree of its own, and a real agent for each site, with its own keys, folder and loopback address. Up to a
+ * Many clients: each has a tree of its own, and a real agent for each site, with its own keys, folder and loopback address. Up to a
  * hundred share a network, and each tenth is critical. Of five owners, one has the first half of all clients. For one thread.
  */
 final class ClientFleet implements AutoCloseable {
@@ -22,9 +22,6 @@ final class ClientFleet implements AutoCloseable {
     static final String CRITICAL = "critical";
 
     static final int OWNERS = 5;
-
-    /** Of the files of one client, which {@link #lay} writes. */
-    static final int BYTES = 11_500;
 
     /** Agents in one process: each keeps two files open. */
     private static final int TOGETHER = 5_000;
@@ -66,42 +63,46 @@ final class ClientFleet implements AutoCloseable {
         return n < size / 2 ? 0 : 1 + n % (OWNERS - 1);
     }
 
-    /** Writes the trees. @return the table for {@code client add --from} */
-    Path lay() throws IOException {
+    Path tree(int n) {
+        return folder.resolve("trees").resolve(name(n));
+    }
+
+    /**
+     * Writes the table for {@code client add --from}.
+     *
+     * @param sites at which each client has an agent
+     * @param group of each client, or empty; the same for {@code bandwidth}
+     */
+    Path table(List<Site> sites, IntFunction<String> group, IntFunction<String> bandwidth)
+            throws IOException {
         StringBuilder table =
-                new StringBuilder("name,address,dr-address,source,owner,critical,group\n");
+                new StringBuilder(
+                        "name,address,dr-address,source,owner,critical,group,bandwidth\n");
         for (int n = 0; n < size; n++) {
-            Path tree = folder.resolve("trees").resolve(name(n));
-            Files.createDirectories(tree.resolve("etc"));
-            for (int file = 0; file < 5; file++) {
-                TreeMutator.writeRandom(
-                        tree.resolve(file < 2 ? "" : "etc").resolve("file" + file),
-                        500L + 900L * file,
-                        5L * n + file);
-            }
             String host = network(n) + "." + (n % together() + 1) + ":3456";
-            boolean critical = isCritical(n);
             table.append(
                             String.join(
                                     ",",
                                     name(n),
                                     "127.71." + host,
-                                    "127.72." + host,
-                                    tree.toString(),
+                                    sites.contains(Site.DR) ? "127.72." + host : "",
+                                    tree(n).toString(),
                                     "owner" + owner(n),
-                                    Boolean.toString(critical),
-                                    critical ? CRITICAL : ""))
+                                    Boolean.toString(group.apply(n).equals(CRITICAL)),
+                                    group.apply(n),
+                                    bandwidth.apply(n)))
                     .append('\n');
         }
         return Files.writeString(folder.resolve("hosts.csv"), table);
     }
 
     /** Starts every client's agents, and waits until they listen. */
-    void start() throws IOException, BenchFailed, InterruptedException {
+    void start(List<Site> sites, String heap)
+            throws IOException, BenchFailed, InterruptedException {
         ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
-        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+        for (Site site : sites) {
             for (int from = 0; from < size; from += TOGETHER) {
-                List<String> command = programs.manyAgents(FleetAgents.class);
+                List<String> command = programs.manyAgents(FleetAgents.class, heap);
                 command.addAll(
                         List.of(
                                 programs.cluster().toString(),

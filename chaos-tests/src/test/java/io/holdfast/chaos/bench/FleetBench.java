@@ -17,9 +17,7 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,8 +34,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
@@ -46,15 +42,15 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** A night of many clients, with the loss of the local site in its middle: see {@code ops/bench/fleet}. */
+/** Nights of many clients, with the loss of the local site during the last: see {@code ops/bench/fleet}. */
 @Command(name = "ops/bench/fleet")
 public final class FleetBench implements Callable<Integer> {
     private static final Duration STALLED = Duration.ofMinutes(3);
     private static final String NEVER = "0 0 29 2 *";
     private static final int PER_NETWORK = 8;
 
-    /** The scheduled backups that the cluster has at work at a time. */
-    private static final int PLACES = 12;
+    /** The jobs that the cluster state keeps. */
+    private static final int KEPT_JOBS = 20_000;
 
     @Option(names = "--clients")
     private int clients = 300;
@@ -150,34 +146,49 @@ public final class FleetBench implements Callable<Integer> {
     private void night(BenchCluster cluster, ResourceWriter rest, ClientFleet fleet)
             throws Exception {
         CliDriver holdfast = cluster.commands();
-        Path hosts = fleet.lay();
+        List<Site> sites = List.of(Site.LOCAL, Site.DR);
+        Path hosts =
+                fleet.table(
+                        sites,
+                        n -> ClientFleet.isCritical(n) ? ClientFleet.CRITICAL : "",
+                        n -> FleetMix.of(n).bandwidth);
+        writeDay(fleet, 0);
         var _ = cluster.awaitWell(Site.LOCAL);
         run(holdfast, "schedule", "set", "nightly", "--cron", NEVER, "--yes");
         addGroup(holdfast, ClientFleet.CRITICAL);
         ProgramCommandLines programs = new ProgramCommandLines(cluster.folder().resolve("cluster"));
-        ProcessHandle l1 = server(programs, "l1");
-        ProcessHandle d1 = server(programs, "d1");
+        ProcessHandle l1 = NodeMemory.server(programs, "l1");
+        ProcessHandle d1 = NodeMemory.server(programs, "d1");
         NodeApi local = rest.api("l1");
         NodeApi dr = rest.api("d1");
-        double empty = heapMegabytes(d1);
+        double empty = NodeMemory.heapMegabytes(d1);
         tell("Enrolling " + clients + " clients");
         double enrolment = run(holdfast, "client", "add", "--from", hosts.toString());
         figure(
                 "Enrolment: %.0f s, or %.0f ms a client, with a folder and a certificate for each of its two agents",
                 enrolment, enrolment * 1000 / clients);
         addIdle(holdfast, local);
-        double enrolled = heapMegabytes(d1);
+        double enrolled = NodeMemory.heapMegabytes(d1);
         tell("Starting their agents");
-        fleet.start();
+        fleet.start(sites, "-Xmx3g");
         if (pause) {
             tell("Ready; press Enter");
             var _ = System.in.read();
         }
-        for (int night = 0; night < nightsBefore; night++) {
+        List<Double> heaps = new ArrayList<>(List.of(enrolled));
+        for (int night = 1; night <= nightsBefore; night++) {
             Instant due = nextMinute();
             plan(holdfast, "nightly", due);
             plan(holdfast, ClientFleet.CRITICAL, due);
             await(local, due, clients);
+            heaps.add(NodeMemory.heapMegabytes(d1));
+            figure(
+                    "Night %d: %d s; the heap after a collection: %.0f MB at the leader, %.0f MB at DR's node",
+                    night,
+                    Duration.between(due, InstantSource.system().instant()).toSeconds(),
+                    NodeMemory.heapMegabytes(l1),
+                    heaps.getLast());
+            writeDay(fleet, night);
         }
 
         Instant due = nextMinute();
@@ -188,24 +199,29 @@ public final class FleetBench implements Callable<Integer> {
         List<List<ProcessHandle>> workers =
                 List.of(List.of(l1), List.of(d1), fleet.processes(Site.LOCAL));
         List<Duration> spent = workers.stream().map(FleetBench::processorTime).toList();
-        await(local, due, clients / 2);
+        await(local, due, clients * 3 / 4);
         StatusView after = local.status();
-        long half = listed(after) - listed(before);
+        long made = listed(after) - listed(before);
         figure(
-                "Before the loss, for each of %d backups: %.2f entries of the log; %.0f bytes in DR's store for %d of files; processor time in ms: %s at the leader, at DR's node, at the agent",
-                half,
-                (double) (after.appliedIndex() - before.appliedIndex()) / half,
-                (double) (bytesAtDr(after) - bytesAtDr(before)) / half,
-                ClientFleet.BYTES,
+                "Before the loss, for each of %d backups: %.2f entries of the log; %.0f bytes in DR's store; processor time in ms: %s at the leader, at DR's node, at the agent",
+                made,
+                (double) (after.appliedIndex() - before.appliedIndex()) / made,
+                (double) (bytesAtDr(after) - bytesAtDr(before)) / made,
                 IntStream.range(0, workers.size())
                         .mapToObj(i ->
                                 ""
                                         + processorTime(workers.get(i))
                                                         .minus(spent.get(i))
                                                         .toMillis()
-                                                / half)
+                                                / made)
                         .collect(Collectors.joining(", ")));
-        double peak = peakMegabytes(l1);
+        if (nightsBefore * clients >= KEPT_JOBS) {
+            rows.add(levelling(heaps, NodeMemory.heapMegabytes(d1), made));
+            figure(
+                    "The leader's heap after a collection, amid its backups: %.0f MB",
+                    NodeMemory.heapMegabytes(l1));
+        }
+        double peak = NodeMemory.peakMegabytes(l1);
         // The next leader finds that the critical clients have missed this start: they are all due
         // when it begins.
         plan(holdfast, ClientFleet.CRITICAL, due);
@@ -226,14 +242,22 @@ public final class FleetBench implements Callable<Integer> {
         FleetJobStats jobs =
                 new FleetJobStats(dr.jobs(new Requests.JobFilter(null, null, 2 * clients)))
                         .since(due.toEpochMilli() * 1000);
-        measure(fleet, jobs, due, lost);
+        measure(
+                fleet,
+                jobs,
+                due,
+                lost,
+                before.stores().stream()
+                        .filter(store -> store.site().equals(Site.DR.word()))
+                        .mapToInt(StatusView.Store::streams)
+                        .sum());
         rows.add(history(dr, (long) nightsBefore * clients + jobs.good().all().size()));
         rows.add(answer(holdfast, "status"));
         rows.add(answer(holdfast, "client", "list"));
         rows.add(
                 new BenchResultRow(
                         "a node's memory, at its peak",
-                        Math.max(peak, peakMegabytes(d1)),
+                        Math.max(peak, NodeMemory.peakMegabytes(d1)),
                         1280,
                         "MB",
                         "",
@@ -248,7 +272,32 @@ public final class FleetBench implements Callable<Integer> {
                         List.of()));
         figure(
                 "The heap of DR's node after a collection: %.0f MB empty, %.0f MB with the clients, %.0f MB after the night",
-                empty, enrolled, heapMegabytes(d1));
+                empty, enrolled, NodeMemory.heapMegabytes(d1));
+    }
+
+    private void writeDay(ClientFleet fleet, int day) throws IOException {
+        for (int n = 0; n < clients; n++) {
+            FleetMix.of(n).write(fleet.tree(n), n, day);
+        }
+    }
+
+    /** @param heaps of DR's node, before the first night and after each */
+    private BenchResultRow levelling(List<Double> heaps, double now, long backups) {
+        double filling = (heaps.get(1) - heaps.getFirst()) / clients;
+        double full = (now - heaps.getLast()) / backups;
+        return new BenchResultRow(
+                "heap that a backup adds once the job limit is reached",
+                100 * full / filling,
+                20,
+                "%",
+                "",
+                List.of(
+                        String.format(
+                                Locale.ROOT,
+                                "of what it added in the first night: %.0f and %.0f bytes at DR's node, whose heap is %.0f MB before the loss",
+                                full * 1e6,
+                                filling * 1e6,
+                                now)));
     }
 
     /** Copies of a real client, with its keys, at addresses where nobody listens. */
@@ -292,7 +341,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** With a schedule of its name, which is not due. */
-    private static void addGroup(CliDriver holdfast, String name) throws BenchFailed {
+    static void addGroup(CliDriver holdfast, String name) throws BenchFailed {
         run(holdfast, "schedule", "add", name, "--cron", NEVER);
         run(
                 holdfast,
@@ -387,7 +436,8 @@ public final class FleetBench implements Callable<Integer> {
         }
     }
 
-    private void measure(ClientFleet fleet, FleetJobStats jobs, Instant due, long lostMicros) {
+    private void measure(
+            ClientFleet fleet, FleetJobStats jobs, Instant due, long lostMicros, int streams) {
         FleetJobStats atDr = jobs.since(lostMicros);
         List<JobView> failed =
                 jobs.all().stream().filter(job -> job.state() == JobView.State.FAILED).toList();
@@ -411,6 +461,15 @@ public final class FleetBench implements Callable<Integer> {
                                         seconds,
                                         jobs.all().size(),
                                         atDr.all().size()))));
+        List<Double> durations =
+                jobs.good().all().stream()
+                        .map(job -> (job.ended().micros() - job.started().micros()) / 1e6)
+                        .toList();
+        figure(
+                "A backup of the last night took %.1f s in the median, %.0f s at the 97th percentile and %.0f s at most",
+                Percentile.of(durations, 50),
+                Percentile.of(durations, 97),
+                Percentile.of(durations, 100));
         FleetJobStats critical = atDr.good().critical(true);
         rows.add(
                 new BenchResultRow(
@@ -428,13 +487,10 @@ public final class FleetBench implements Callable<Integer> {
                 new BenchResultRow(
                         "most jobs open at once",
                         jobs.since(lostMicros).mostAtOnce(_ -> 0),
-                        32,
+                        streams,
                         "jobs",
                         "",
-                        List.of(
-                                "after the failover; the limit is what a storage takes at once, and "
-                                        + PLACES
-                                        + " have a place")));
+                        List.of("after the failover; the limit is the streams of DR's storage")));
         rows.add(
                 new BenchResultRow(
                         "most jobs open at once in one network",
@@ -525,50 +581,6 @@ public final class FleetBench implements Callable<Integer> {
             throw new BenchFailed("holdfast " + String.join(" ", words) + ": " + said.err());
         }
         return (System.nanoTime() - from) / 1e9;
-    }
-
-    private static ProcessHandle server(ProgramCommandLines programs, String node) {
-        String config = programs.serverConfig(node).toString();
-        return ProcessHandle.current()
-                .children()
-                .filter(child -> read(child.pid(), "cmdline").contains(config))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    /** What is alive in it. */
-    private static double heapMegabytes(ProcessHandle node) throws IOException, BenchFailed {
-        Process jcmd =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                                "" + node.pid(),
-                                "GC.class_histogram")
-                        .redirectErrorStream(true)
-                        .start();
-        String said = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        Matcher total = Pattern.compile("Total +\\d+ +(\\d+)").matcher(said);
-        if (!total.find()) {
-            throw new BenchFailed("jcmd does not tell the heap: " + said);
-        }
-        return Long.parseLong(total.group(1)) / 1e6;
-    }
-
-    private static double peakMegabytes(ProcessHandle node) {
-        return read(node.pid(), "status")
-                        .lines()
-                        .filter(line -> line.startsWith("VmHWM"))
-                        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                        .sum()
-                * 1024
-                / 1e6;
-    }
-
-    private static String read(long pid, String what) {
-        try {
-            return Files.readString(Path.of("/proc/" + pid, what));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     private static double megabytes(Path folder) throws IOException {

@@ -12,8 +12,11 @@ import java.util.Optional;
 final class LoopbackEnvironment implements BenchEnvironment {
     private final ClusterProcesses processes;
     private final ProgramCommandLines programs;
+    private final String[] options;
 
-    LoopbackEnvironment(ClusterProcesses processes, ProgramCommandLines programs) {
+    LoopbackEnvironment(
+            ClusterProcesses processes, ProgramCommandLines programs, String... options) {
+        this.options = options;
         this.processes = processes;
         this.programs = programs;
     }
@@ -26,7 +29,7 @@ final class LoopbackEnvironment implements BenchEnvironment {
     @Override
     public void start(Collection<String> servers) throws IOException {
         for (String server : servers) {
-            processes.start(server, programs.server(server), programs.cluster());
+            processes.start(server, programs.server(server, options), programs.cluster());
         }
     }
 

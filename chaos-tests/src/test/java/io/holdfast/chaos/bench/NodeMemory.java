@@ -1,0 +1,59 @@
+package io.holdfast.chaos.bench;
+
+import io.holdfast.chaos.cluster.ProgramCommandLines;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Measures the memory of the nodes that this process has started. */
+final class NodeMemory {
+    private NodeMemory() {}
+
+    static ProcessHandle server(ProgramCommandLines programs, String node) {
+        String config = programs.serverConfig(node).toString();
+        return ProcessHandle.current()
+                .children()
+                .filter(child -> read(child.pid(), "cmdline").contains(config))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** What is alive in it. */
+    static double heapMegabytes(ProcessHandle node) throws IOException, BenchFailed {
+        Process jcmd =
+                new ProcessBuilder(
+                                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
+                                "" + node.pid(),
+                                "GC.class_histogram")
+                        .redirectErrorStream(true)
+                        .start();
+        String said = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        Matcher total = Pattern.compile("Total +\\d+ +(\\d+)").matcher(said);
+        if (!total.find()) {
+            throw new BenchFailed("jcmd does not tell the heap: " + said);
+        }
+        return Long.parseLong(total.group(1)) / 1e6;
+    }
+
+    static double peakMegabytes(ProcessHandle node) {
+        return read(node.pid(), "status")
+                        .lines()
+                        .filter(line -> line.startsWith("VmHWM"))
+                        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                        .sum()
+                * 1024
+                / 1e6;
+    }
+
+    private static String read(long pid, String what) {
+        try {
+            return Files.readString(Path.of("/proc/" + pid, what));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
