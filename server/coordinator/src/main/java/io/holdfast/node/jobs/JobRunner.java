@@ -9,8 +9,6 @@ import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.catalog.CatalogRow;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
@@ -20,9 +18,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
-import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
@@ -675,37 +671,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** The order of an open job, with its ticket. */
     public JobOrder orderOf(StateQueries lookup, JobRecord job) throws RemoteException {
-        if (isBackup(job)) {
-            JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
-            return withTicket(
-                    order,
-                    BasePieceLookup.into(
-                            JobPlanner.backupTicket(lookup, job), lookup, peers, job.client()),
-                    order.getOutput());
-        }
-        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
-        CatalogRow row = peers.catalogRow(lookup, piece);
-        JobOrder order =
-                JobPlanner.restoreOrder(lookup, job, row.record(), row.header(), peers.context());
-        // The dry run of a database reads the notes of its dump.
-        boolean namesOnly =
-                order.getRestore().getDryRun()
-                        && !Source.isNamed(Source.place(job.job().pairs().getFirst().output()));
-        return withTicket(
-                order,
-                JobPlanner.readTicket(
-                                job.id(),
-                                JobPlanner.clientOf(lookup, job),
-                                JobPlanner.keyOf(lookup, row.record()).domain(),
-                                row.header())
-                        .setNamesOnly(namesOnly),
-                order.getInput());
-    }
-
-    private JobOrder withTicket(JobOrder order, TicketBody.Builder ticket, String storage) {
-        return order.toBuilder()
-                .setTicket(peers.ticket(ticket, Identifier.parse(storage).endpoint()))
-                .build();
+        return new JobOrderFactory(peers).of(lookup, job);
     }
 
     /** The state of a job as it is shown. */

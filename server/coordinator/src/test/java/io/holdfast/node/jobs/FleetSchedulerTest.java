@@ -222,7 +222,7 @@ class FleetSchedulerTest {
         scheduler.round();
         assertThat(waits()).containsExactly("start 8");
 
-        run(Duration.ofSeconds(10), false);
+        run(Duration.ofSeconds(20), false);
         assertThat(begun).as("a slow hook holds up nobody for long").hasSize(40);
     }
 

@@ -1,0 +1,56 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.wire.RemoteException;
+import java.util.UUID;
+
+/** Completes the orders that {@link JobPlanner} makes with catalog rows and signed tickets. */
+final class JobOrderFactory {
+    private final NodeRpcClients peers;
+
+    JobOrderFactory(NodeRpcClients peers) {
+        this.peers = peers;
+    }
+
+    /** The order of an open job, with its ticket. */
+    JobOrder of(StateQueries lookup, JobRecord job) throws RemoteException {
+        if (job.kind().equals("backup")) {
+            JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
+            return withTicket(
+                    order,
+                    BasePieceLookup.into(
+                            JobPlanner.backupTicket(lookup, job), lookup, peers, job.client()),
+                    order.getOutput());
+        }
+        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        CatalogRow row = peers.catalogRow(lookup, piece);
+        JobOrder order =
+                JobPlanner.restoreOrder(lookup, job, row.record(), row.header(), peers.context());
+        // The dry run of a database reads the notes of its dump.
+        boolean namesOnly =
+                order.getRestore().getDryRun()
+                        && !Source.isNamed(Source.place(job.job().pairs().getFirst().output()));
+        return withTicket(
+                order,
+                JobPlanner.readTicket(
+                                job.id(),
+                                JobPlanner.clientOf(lookup, job),
+                                JobPlanner.keyOf(lookup, row.record()).domain(),
+                                row.header())
+                        .setNamesOnly(namesOnly),
+                order.getInput());
+    }
+
+    private JobOrder withTicket(JobOrder order, TicketBody.Builder ticket, String storage) {
+        return order.toBuilder()
+                .setTicket(peers.ticket(ticket, Identifier.parse(storage).endpoint()))
+                .build();
+    }
+}
