@@ -14,7 +14,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * One client's resource budget at a storage service, across all its sessions: a quarter of each {@link Kind}, and space by the
+ * One client's resource budget at a storage service, across all its sessions: at most a quarter of each {@link Kind}, and space by the
  * {@link FreeSpace} rule. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
  *
  * <p>Call {@link #tryAcquire} before a resource is used, or {@link #charge} where the amount is known only afterwards, and

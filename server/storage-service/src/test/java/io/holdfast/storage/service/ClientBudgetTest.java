@@ -110,13 +110,14 @@ class ClientBudgetTest {
                 "MEMORY",
                 "UNSYNCED_BYTES"
             })
-    void aClientHasAQuarterAndANodeWhatIsLeft(Kind resource) {
-        long quarter = StorageLimits.DEFAULT.total(resource) / 4;
+    void aClientHasItsPartAndANodeWhatIsLeft(Kind resource) {
+        long total = StorageLimits.DEFAULT.total(resource);
+        long quarter = resource == Kind.SESSIONS || resource == Kind.CALLS ? 64 : total / 4;
         ClientBudget client = budgets.of(BUSY);
         client.acquire(resource, quarter);
         assertThatThrownBy(() -> client.acquire(resource, 1))
                 .hasMessageMatching("UNAVAILABLE: No .* left for this client at the storage: .*");
-        budgets.of(NODE).acquire(resource, 3 * quarter);
+        budgets.of(NODE).acquire(resource, total - quarter);
         assertThat(budgets.of("other").tryAcquire(resource, 4)).isFalse();
 
         client.release(resource, quarter);
