@@ -47,6 +47,9 @@ public final class RestoreJob {
      */
     static final long MAX_WAITING = (Runtime.getRuntime().maxMemory() >> 13) * 3;
 
+    /** When the subfolders that were met in one folder take so many kilobytes, they are filled before its further entries are read. */
+    static final int SUBFOLDERS_AT_ONCE = 4096;
+
     private final Spec spec;
     private final PieceKey key;
     private final JobStorage storage;

@@ -6,10 +6,13 @@ import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +74,20 @@ public final class RestorePreview {
         this.owners = new OwnerMapper(spec.numericOwners(), monitor);
     }
 
-    private record Folder(TreePath at, ManifestEntry entry, boolean exists) {}
+    /** @param rest its entries that are left, if it was begun */
+    private record Folder(
+            TreePath at,
+            ManifestEntry entry,
+            boolean exists,
+            ManifestReader.@Nullable EntryIterator rest) {
+        Folder(TreePath at, ManifestEntry entry, boolean exists) {
+            this(at, entry, exists, null);
+        }
+
+        long kilobytes() {
+            return RestoreJob.kilobytes(entry) + (rest == null ? 0 : rest.memory() >> 10);
+        }
+    }
 
     /**
      * Looks.
@@ -137,9 +153,20 @@ public final class RestorePreview {
         waiting.push(top);
         while (!waiting.isEmpty()) {
             Folder folder = waiting.pop();
-            kilobytes -= RestoreJob.kilobytes(folder.entry());
+            kilobytes -= folder.kilobytes();
+            long before = kilobytes;
+            List<Folder> below = new ArrayList<>();
             try {
-                for (ManifestEntry entry : piece.entries(folder.entry())) {
+                ManifestReader.EntryIterator entries =
+                        folder.rest() == null ? piece.iterator(folder.entry()) : folder.rest();
+                while (entries.hasNext()) {
+                    if (kilobytes - before >= RestoreJob.SUBFOLDERS_AT_ONCE) {
+                        waiting.push(
+                                new Folder(folder.at(), folder.entry(), folder.exists(), entries));
+                        kilobytes += waiting.element().kilobytes();
+                        break;
+                    }
+                    ManifestEntry entry = entries.next();
                     monitor.checkCancelled();
                     monitor.entry(entry);
                     if (!RestoreJob.admits(entry.name(), spec)) {
@@ -165,7 +192,7 @@ public final class RestorePreview {
                                             + PathBytes.text(folder.at().bytes())
                                             + " to check; name a path with --include");
                         }
-                        waiting.push(new Folder(at, entry, folder.exists() && folder(at, there)));
+                        below.add(new Folder(at, entry, folder.exists() && folder(at, there)));
                         kilobytes += RestoreJob.kilobytes(entry);
                     }
                 }
@@ -176,6 +203,7 @@ public final class RestorePreview {
             } catch (IOException e) {
                 damaged(folder, e);
             }
+            below.forEach(waiting::push);
         }
     }
 

@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -69,15 +70,20 @@ final class RestoreTreeWriter {
         }
     }
 
-    /** A folder whose files are in progress, and the folders in it that were made; some are done. */
+    /** A folder whose files are in progress, and the folders in it that were made last; some are done. */
     private static final class Level {
         private final Made folder;
-        private final List<Made> below;
+        private final List<Made> below = new ArrayList<>();
         private int done;
 
-        Level(Made folder, List<Made> below) {
+        /** The entries that wait until {@link #below} is done; null when there are none. */
+        private ManifestReader.@Nullable EntryIterator rest;
+
+        /** What both take in memory. */
+        private long kilobytes;
+
+        Level(Made folder) {
             this.folder = folder;
-            this.below = below;
         }
     }
 
@@ -178,10 +184,10 @@ final class RestoreTreeWriter {
         }
     }
 
-    /** Files before folders, and each folder with all that is in it before the next. */
+    /** Files before folders, unless these are very many, and each folder with all that is in it before the next. */
     private void tree(Made top) throws IOException {
         Deque<Level> levels = new ArrayDeque<>();
-        levels.push(new Level(top, folder(top)));
+        levels.push(advance(new Level(top)));
         while (!levels.isEmpty()) {
             state.checkRunning();
             Level level = levels.element();
@@ -191,13 +197,15 @@ final class RestoreTreeWriter {
                                 .map(Made::entry),
                         include.everything() || include.wants(level.folder.path()));
                 Made next = level.below.get(level.done++);
-                levels.push(new Level(next, folder(next)));
+                levels.push(advance(new Level(next)));
+                continue;
+            }
+            waiting -= level.kilobytes;
+            if (level.rest != null) {
+                advance(level);
                 continue;
             }
             levels.pop();
-            for (Made below : level.below) {
-                waiting -= below.kilobytes();
-            }
             if (!levels.isEmpty() || include.everything()) {
                 complete.add(level.folder);
                 completeKilobytes += level.folder.kilobytes();
@@ -217,16 +225,30 @@ final class RestoreTreeWriter {
         }
     }
 
-    /** Takes up the files of a folder, and makes the folders in it, which it returns. */
-    private List<Made> folder(Made folder) throws IOException {
-        List<Made> below = new ArrayList<>();
+    /** Takes up the next files of a folder, and makes the next folders in it. */
+    private Level advance(Level level) throws IOException {
+        Made folder = level.folder;
         byte[] path = folder.path();
+        ManifestReader.EntryIterator entries = level.rest;
+        level.rest = null;
+        level.below.clear();
+        level.done = 0;
+        level.kilobytes = 0;
         try {
             boolean isShared = folder.existed() && spec.overwrite() != Overwrite.REFUSE;
-            if (isShared) {
-                sweep(path);
+            if (entries == null) {
+                if (isShared) {
+                    sweep(path);
+                }
+                entries = piece.iterator(folder.entry());
             }
-            for (ManifestEntry entry : piece.entries(folder.entry())) {
+            while (entries.hasNext()) {
+                if (level.kilobytes >= RestoreJob.SUBFOLDERS_AT_ONCE) {
+                    level.rest = entries;
+                    hold(level, entries.memory() >> 10);
+                    break;
+                }
+                ManifestEntry entry = entries.next();
                 state.checkRunning();
                 monitor.entry(entry);
                 byte[] name = PathBytes.join(path, entry.name());
@@ -239,8 +261,8 @@ final class RestoreTreeWriter {
                 if (entry.type() == ManifestEntry.Type.DIRECTORY) {
                     Made made = wanted || include.leadsTo(name) ? makeFolder(at, entry) : null;
                     if (made != null) {
-                        below.add(made);
-                        waiting += made.kilobytes();
+                        level.below.add(made);
+                        hold(level, made.kilobytes());
                     }
                 } else if (wanted) {
                     Optional<String> refusal = places.refusal(name, entry);
@@ -264,7 +286,12 @@ final class RestoreTreeWriter {
         } catch (IOException e) {
             damagedFolder(path, e);
         }
-        return below;
+        return level;
+    }
+
+    private void hold(Level level, long kilobytes) {
+        level.kilobytes += kilobytes;
+        waiting += kilobytes;
     }
 
     private void sweep(byte[] path) {

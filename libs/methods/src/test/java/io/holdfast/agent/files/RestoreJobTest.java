@@ -209,17 +209,25 @@ class RestoreJobTest {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference empty = writer.directory(List.of());
+            Reference nested = empty;
             List<ManifestEntry> folders = new ArrayList<>();
             for (int i = 0; i < RestoreJob.MAX_WAITING / (30 * 64) + 10; i++) {
                 byte[] name = "%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
                 folders.add(ManifestEntry.directory(name, attributes, empty));
+                nested =
+                        writer.directory(
+                                List.of(ManifestEntry.directory(name, attributes, nested)));
             }
+            folders.add(ManifestEntry.directory(new byte[] {'z'}, mode(0755), nested));
             piece = commit(sealer, writer.directory(folders));
         }
         jobs.restore(piece, target, false);
         assertThat(jobs.log)
                 .filteredOn(line -> line.contains("wait to be filled"))
-                .hasSizeBetween(5, 15);
+                .as("neighbours do not wait for each other")
+                .singleElement()
+                .asString()
+                .startsWith("ERROR z/");
         assertThat(target.resolve("000000")).exists();
     }
 
