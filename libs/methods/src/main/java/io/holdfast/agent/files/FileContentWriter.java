@@ -142,7 +142,9 @@ final class FileContentWriter implements AutoCloseable {
             try {
                 chunks.fetch(
                         wanted.stream().map(Wanted::chunk).toList(),
-                        withContent.size() == 1 && wanted.size() > 1,
+                        withContent.size() == 1
+                                && wanted.size() > 1
+                                && hasLargeChunks(withContent.getFirst().entry()),
                         chunk -> {
                             Wanted one = wanted.get(done[0]++);
                             for (int i = 0; i < one.files(); i++) {
@@ -169,6 +171,11 @@ final class FileContentWriter implements AutoCloseable {
                 chunkAt = 0;
             }
         }
+    }
+
+    /** A small chunk is decoded sooner than another thread has begun. */
+    private static boolean hasLargeChunks(ManifestEntry file) {
+        return file.dataBytes() / file.content().size() > 4096;
     }
 
     /** Whether two files are of one {@link SmallFileBundler}, or small and equal: their chunk is fetched and opened once. */
