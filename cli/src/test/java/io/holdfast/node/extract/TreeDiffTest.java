@@ -55,6 +55,28 @@ class TreeDiffTest {
     }
 
     @Test
+    void theEqualPartsOfALargeFolderAreNotRead() throws IOException {
+        ManifestEntry same = memory.file("f", "same");
+        List<ManifestEntry> entries = new ArrayList<>();
+        for (int n = 100_000; n < 160_000; n++) {
+            entries.add(
+                    ManifestEntry.file(
+                            ("f" + n).getBytes(UTF_8), same.attributes(), 4, 0, same.content()));
+        }
+        PieceReader older = memory.open(entries.toArray(ManifestEntry[]::new));
+        entries.add(memory.file("last", "new"));
+        entries.set(40_000, memory.file("f140000", "edit"));
+        entries.remove(20_000);
+        PieceReader newer = memory.open(entries.toArray(ManifestEntry[]::new));
+
+        assertThat(diff(older, newer))
+                .containsExactly("REMOVED f120000", "CHANGED f140000", "ADDED last");
+        assertThat(memory.reads)
+                .as("header, root, index, the first part and three others, of each")
+                .isLessThanOrEqualTo(14);
+    }
+
+    @Test
     void namesEachKindOfChangeInOrder() throws IOException {
         ManifestEntry mode = memory.file("mode", "m");
         FileAttributes secret =

@@ -99,6 +99,9 @@ public final class ManifestReader {
     public interface EntryIterator extends Iterator<ManifestEntry> {
         /** About how many bytes the nodes that it holds now take; this changes as it moves. */
         long memory();
+
+        /** For a comparison: where both have come to the end of a part, passes the following parts that they share, unread. */
+        void skipSharedParts(EntryIterator other);
     }
 
     /**
@@ -411,7 +414,7 @@ public final class ManifestReader {
     /** Walks a directory, its index nodes on a stack. */
     private final class Entries implements EntryIterator {
         /** An index node that is being walked. */
-        private record Level(Read index, Iterator<Part> parts) {}
+        private record Level(Read index, Deque<Part> parts) {}
 
         private final Deque<Level> indexes = new ArrayDeque<>();
         private Read leaf;
@@ -432,10 +435,29 @@ public final class ManifestReader {
             return memory;
         }
 
+        @Override
+        public void skipSharedParts(EntryIterator other) {
+            while (other instanceof Entries that
+                    && nextPart().isPresent()
+                    && nextPart().equals(that.nextPart())) {
+                indexes.element().parts().remove();
+                that.indexes.element().parts().remove();
+            }
+        }
+
+        private Optional<Reference> nextPart() {
+            Level level = indexes.peek();
+            return entries.hasNext() || level == null || level.parts().isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(level.index().children().get(level.parts().element().getNode()));
+        }
+
         private void enter(Read node) {
             if (node.body().hasDirectoryIndex()) {
                 indexes.push(
-                        new Level(node, node.body().getDirectoryIndex().getPartsList().iterator()));
+                        new Level(
+                                node,
+                                new ArrayDeque<>(node.body().getDirectoryIndex().getPartsList())));
             } else {
                 leaf = node;
                 entries = node.body().getDirectory().getEntriesList().iterator();
@@ -446,8 +468,8 @@ public final class ManifestReader {
         public boolean hasNext() {
             while (!entries.hasNext() && !indexes.isEmpty()) {
                 Level level = indexes.element();
-                if (level.parts().hasNext()) {
-                    descend(level.index().children().get(level.parts().next().getNode()));
+                if (!level.parts().isEmpty()) {
+                    descend(level.index().children().get(level.parts().remove().getNode()));
                 } else {
                     indexes.pop();
                 }
@@ -508,6 +530,11 @@ public final class ManifestReader {
         private final Reference root;
         private final int size;
         private final List<SoftReference<Loaded>> path = new ArrayList<>();
+
+        /** The chunks for which the last node of the path was found; a walk needs no index for these. */
+        private long leafFrom;
+
+        private long leafTo;
 
         /** A node that covers chunks from {@code from}. */
         private record Loaded(Reference id, long from, Read node) {}
@@ -571,9 +598,20 @@ public final class ManifestReader {
         private Reference find(int index) throws IOException {
             Reference id = root;
             long from = 0;
-            for (int level = 0; level < MAX_INDEX_LEVELS + 2; level++) {
+            long to = size;
+            int level = 0;
+            Loaded leaf = index >= leafFrom && index < leafTo ? path.getLast().get() : null;
+            if (leaf != null) {
+                id = leaf.id;
+                from = leafFrom;
+                to = leafTo;
+                level = path.size() - 1;
+            }
+            for (; level < MAX_INDEX_LEVELS + 2; level++) {
                 Read node = load(level, id, from);
                 if (node.body().hasContent()) {
+                    leafFrom = from;
+                    leafTo = to;
                     List<Integer> chunks = node.body().getContent().getChunksList();
                     if (index - from >= chunks.size()) {
                         throw corrupt(id, "it has fewer chunks than its index says");
@@ -591,6 +629,7 @@ public final class ManifestReader {
                 for (Part part : node.body().getContentIndex().getPartsList()) {
                     if (index < from + part.getCount()) {
                         on = part;
+                        to = Math.min(to, from + part.getCount());
                         break;
                     }
                     from += part.getCount();
@@ -607,6 +646,7 @@ public final class ManifestReader {
             Loaded loaded = level < path.size() ? path.get(level).get() : null;
             if (loaded == null || loaded.from != from || !loaded.id.equals(id)) {
                 loaded = new Loaded(id, from, node(id));
+                leafTo = 0;
                 path.subList(level, path.size()).clear();
                 path.add(new SoftReference<>(loaded));
             }

@@ -5,6 +5,7 @@ import com.google.common.collect.PeekingIterator;
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
@@ -14,11 +15,12 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Compares two trees of backups in order of names. A folder whose manifest node is the same in both is not read. */
+/** Compares two trees of backups in order of names. A folder, or a part of a large one, whose manifest node is the same in both is not read. */
 public final class TreeDiff {
     private static final byte[] TOP = {};
 
@@ -64,7 +66,22 @@ public final class TreeDiff {
     private record Level(
             byte[] path,
             PeekingIterator<ManifestEntry> before,
-            PeekingIterator<ManifestEntry> after) {}
+            PeekingIterator<ManifestEntry> after,
+            Runnable skipShared) {
+        static Level of(
+                byte[] path, Iterator<ManifestEntry> before, Iterator<ManifestEntry> after) {
+            return new Level(
+                    path,
+                    Iterators.peekingIterator(before),
+                    Iterators.peekingIterator(after),
+                    () -> {
+                        if (before instanceof ManifestReader.EntryIterator was
+                                && after instanceof ManifestReader.EntryIterator is) {
+                            was.skipSharedParts(is);
+                        }
+                    });
+        }
+    }
 
     private final PieceReader older;
     private final PieceReader newer;
@@ -112,6 +129,9 @@ public final class TreeDiff {
                 int order = order(level);
                 was = order <= 0 && level.before().hasNext() ? level.before().next() : null;
                 is = order >= 0 && level.after().hasNext() ? level.after().next() : null;
+                if (was != null && is != null) { // so neither holds an entry that it has peeked at
+                    level.skipShared().run();
+                }
             } catch (UncheckedIOException e) {
                 damaged(levels.pop().path(), Objects.requireNonNull(e.getCause()));
                 continue;
@@ -139,7 +159,7 @@ public final class TreeDiff {
         }
         if (!subtree(was).equals(subtree(is))) {
             try {
-                levels.push(new Level(path, entries(older, was), entries(newer, is)));
+                levels.push(Level.of(path, entries(older, was), entries(newer, is)));
             } catch (IOException e) {
                 damaged(path, e);
             }
@@ -208,11 +228,10 @@ public final class TreeDiff {
         return entry == null ? Optional.empty() : entry.subtree();
     }
 
-    private static PeekingIterator<ManifestEntry> entries(
+    private static Iterator<ManifestEntry> entries(
             PieceReader piece, @Nullable ManifestEntry folder) throws IOException {
-        return Iterators.peekingIterator(
-                folder == null || folder.subtree().isEmpty()
-                        ? Collections.<ManifestEntry>emptyIterator()
-                        : piece.iterator(folder));
+        return folder == null || folder.subtree().isEmpty()
+                ? Collections.emptyIterator()
+                : piece.iterator(folder);
     }
 }
