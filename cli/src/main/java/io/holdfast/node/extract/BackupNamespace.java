@@ -3,6 +3,7 @@ package io.holdfast.node.extract;
 import com.google.common.base.Splitter;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Iterators;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.TextNames;
 import io.holdfast.chunk.ManifestEntry;
@@ -13,8 +14,9 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -140,19 +142,21 @@ public final class BackupNamespace {
         return root;
     }
 
-    /** The names in a folder. */
-    List<String> list(String path) throws IOException {
+    /** The names in a folder, read as the iterator moves; it may throw {@link java.io.UncheckedIOException}. */
+    Iterator<String> list(String path) throws IOException {
         Item item = lookup(path);
         if (item instanceof Folder folder) {
-            return List.copyOf(folder.items().keySet());
+            return folder.items().keySet().iterator();
         }
-        List<String> names = new ArrayList<>();
         if (item instanceof Stored(PieceReader piece, ManifestEntry folder)) {
-            for (ManifestEntry entry : piece.entries(folder)) {
-                names.add(TextNames.of(entry.name()));
-                recent.put(path + "/" + names.getLast(), new Stored(piece, entry));
-            }
+            return Iterators.transform(
+                    piece.iterator(folder),
+                    entry -> {
+                        String name = TextNames.of(entry.name());
+                        recent.put(path + "/" + name, new Stored(piece, entry));
+                        return name;
+                    });
         }
-        return names;
+        return Collections.emptyIterator();
     }
 }

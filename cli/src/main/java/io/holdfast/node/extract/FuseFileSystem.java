@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Iterators;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.FileContent;
 import io.holdfast.chunk.FileAttributes;
@@ -54,6 +55,9 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     /** Files whose chunk offsets and last chunks are kept; each takes up to 40 MB. */
     private static final int CACHED_FILES = 8;
 
+    /** Open folders whose place is kept; each holds a few nodes. Another is read again from its start. */
+    private static final int CACHED_FOLDERS = 16;
+
     private static final Duration UNMOUNT_POLL = Duration.ofMillis(500);
 
     private final FuseBuilder builder = Fuse.builder();
@@ -61,6 +65,9 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     private final Consumer<String> errors;
     private final Cache<String, FileContent> files =
             CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(CACHED_FILES).build();
+    private final Cache<Long, FolderCursor> folders =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(CACHED_FOLDERS).build();
+    private long openedFolders;
     private @Nullable Fuse fuse;
 
     /** @param errors told why a request has failed; its caller sees only EIO */
@@ -133,7 +140,9 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     public Set<FuseOperations.Operation> supportedOperations() {
         return EnumSet.of(
                 FuseOperations.Operation.GET_ATTR,
+                FuseOperations.Operation.OPEN_DIR,
                 FuseOperations.Operation.READ_DIR,
+                FuseOperations.Operation.RELEASE_DIR,
                 FuseOperations.Operation.READLINK,
                 FuseOperations.Operation.READ,
                 FuseOperations.Operation.GET_XATTR,
@@ -197,15 +206,31 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     }
 
     @Override
+    public int opendir(String path, FileInfo info) {
+        info.setFh(++openedFolders);
+        return 0;
+    }
+
+    @Override
+    public int releasedir(@Nullable String path, FileInfo info) {
+        folders.invalidate(info.getFh());
+        return 0;
+    }
+
+    @Override
     public int readdir(String path, DirFiller filler, long offset, FileInfo info, int flags) {
         return answer(
                 path,
                 () -> {
-                    filler.fill(".");
-                    filler.fill("..");
-                    for (String name : names.list(path)) {
-                        filler.fill(name);
+                    FolderCursor cursor = folders.asMap().remove(info.getFh());
+                    if (cursor == null || !cursor.reaches(offset)) {
+                        cursor =
+                                new FolderCursor(
+                                        Iterators.concat(
+                                                Iterators.forArray(".", ".."), names.list(path)));
                     }
+                    cursor.fill(offset, (name, next) -> filler.fill(name, _ -> {}, next, 0) == 0);
+                    folders.put(info.getFh(), cursor);
                     return 0;
                 });
     }
