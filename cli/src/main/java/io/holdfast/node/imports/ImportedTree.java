@@ -2,10 +2,10 @@ package io.holdfast.node.imports;
 
 import com.google.common.base.Splitter;
 import io.holdfast.agent.files.PathBytes;
+import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
@@ -74,16 +74,9 @@ final class ImportedTree implements EntrySink {
     @Override
     public void file(byte[] path, FileAttributes attributes, InputStream content)
             throws IOException {
-        List<KnownChunk> chunks = new ArrayList<>();
-        long size = lane.stream(content, Map.of(), chunks);
-        put(
-                path,
-                ManifestEntry.file(
-                        NO_NAME,
-                        attributes,
-                        size,
-                        0,
-                        chunks.stream().map(KnownChunk::reference).toList()));
+        ChunkList chunks = lane.newList();
+        long size = lane.stream(content, PieceWriter.Earlier.NONE, chunks);
+        put(path, ManifestEntry.file(NO_NAME, attributes, size, 0, ChunkList.references(chunks)));
     }
 
     @Override

@@ -49,10 +49,10 @@ public final class FolderEntryEncoding {
             add(entry.holes().get(i).length());
         }
         add(entry.content().size());
-        for (int i = 0; i < entry.content().size(); i++) {
-            add(entry.content().get(i).id().bytes());
+        for (Reference chunk : entry.content()) {
+            add(chunk.id().bytes());
             if (entry.content().size() > 1) {
-                add(entry.content().get(i).length());
+                add(chunk.length());
             }
         }
         if (entry.subtree().isPresent()) { // which the type has told

@@ -140,18 +140,43 @@ public final class ManifestWriter {
      * @param sent chunks and nodes, each once; everything below a node is kept with it
      */
     public Reference sent(List<Reference> sent) throws IOException {
-        List<Reference> level = sent;
-        do {
-            List<Reference> above = new ArrayList<>();
-            for (int from = 0; from < Math.max(1, level.size()); from += limits.partMax) {
-                Children children = new Children();
-                level.subList(from, Math.min(level.size(), from + limits.partMax))
-                        .forEach(children::number);
-                above.add(put(Node.newBuilder().setSent(Sent.getDefaultInstance()), children));
+        SentList list = sentList();
+        for (Reference reference : sent) {
+            list.add(reference);
+        }
+        return list.finish();
+    }
+
+    /** Begins what {@link #sent} writes, for more references than memory holds. */
+    public SentList sentList() {
+        return new SentList();
+    }
+
+    /** Writes each node as soon as it is full. A reference that is added twice may be in two of them. Not thread-safe. */
+    public final class SentList {
+        private final List<Reference> nodes = new ArrayList<>();
+        private Children children = new Children();
+
+        private SentList() {}
+
+        /** Adds a chunk or a node. */
+        public void add(Reference reference) throws IOException {
+            if (children.size() == limits.partMax) {
+                endNode();
             }
-            level = above;
-        } while (level.size() > 1);
-        return level.getFirst();
+            children.number(reference);
+        }
+
+        private void endNode() throws IOException {
+            nodes.add(put(Node.newBuilder().setSent(Sent.getDefaultInstance()), children));
+            children = new Children();
+        }
+
+        /** Writes the rest, and answers the root. */
+        public Reference finish() throws IOException {
+            endNode();
+            return nodes.size() == 1 ? nodes.getFirst() : sent(nodes);
+        }
     }
 
     /** The children of a node that is being written, numbered as they are first mentioned. */

@@ -4,15 +4,19 @@ import java.io.IOException;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Optional;
-import java.util.RandomAccess;
 
-/** An immutable list of references, read in place to avoid one object per element. */
-abstract class ReferenceList extends AbstractList<Reference> implements RandomAccess {
+/** An immutable list of references that is read as it is walked, and that a {@link ManifestEntry} therefore does not copy. */
+public abstract class ReferenceList extends AbstractList<Reference> {
+    /** For a list that knows where its references are. */
+    protected ReferenceList() {}
+
     /** References that determine the whole list, and are known without fetching. */
     List<Reference> roots() {
         return this;
     }
 
     /** See {@link ManifestEntry#locate}. */
-    abstract Optional<ChunkPosition> locate(long dataOffset) throws IOException;
+    Optional<ChunkPosition> locate(long dataOffset) throws IOException {
+        return ChunkPosition.FIRST.advanceTo(dataOffset, ManifestWriter.lengths(this));
+    }
 }

@@ -22,6 +22,7 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.stream.StreamBackup;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -93,7 +94,9 @@ final class JobTaskFactory {
                                     "Refused level '" + what.getLevel() + "'",
                                     "Use full or incremental");
                 };
-        PieceWriter.Spec piece = PieceWriter.Spec.of(id, what);
+        PieceWriter.Spec piece =
+                PieceWriter.Spec.of(id, what)
+                        .withScratchFolder(new TempFileFolder(options.dataDir()));
         ClientKeys keys = options.keys().get();
         Method.Backup backup = new Method.Backup(input, piece, keys, incremental, epoch, what);
         Method.Transfer transfer =

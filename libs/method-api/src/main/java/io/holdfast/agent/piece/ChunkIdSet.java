@@ -3,15 +3,23 @@ package io.holdfast.agent.piece;
 import io.holdfast.chunk.ChunkId;
 import java.util.Arrays;
 
-/** A set of chunk ids in 64 to 128 bytes an id: open addressing, no removal. Thread-safe. */
+/**
+ * The ids that a job has met lately, in at most 8 MB: open addressing, and all are forgotten when it is full. That costs a question
+ * to the storage, which knows what the job has sent. Thread-safe.
+ */
 final class ChunkIdSet {
+    static final int MOST_IDS = 1 << 17;
+
     private byte[] slots = new byte[1024 * ChunkId.BYTES];
     private int capacity = 1024;
     private int size;
 
     /** Adds; true when it was not there. The id of 32 zero bytes is never kept. */
     synchronized boolean add(ChunkId id) {
-        if (size * 2 >= capacity) {
+        if (size == MOST_IDS) {
+            Arrays.fill(slots, (byte) 0);
+            size = 0;
+        } else if (size * 2 >= capacity) {
             grow();
         }
         byte[] bytes = id.bytes();

@@ -30,16 +30,20 @@ import java.util.function.Consumer;
  * <p>A frame's children are sent before it. Chunks of files go through their
  * worker's batch; manifest nodes go through one queue of the job, in the order in which they were
  * finished, and a batch of them is sent only when every worker has flushed what it had gathered at
- * the time the batch was closed. Nobody waits for that: whoever flushes looks whether one is ready.
+ * the time the batch was closed. Whoever flushes looks whether one is ready. Only a worker that finds
+ * nodes piling up waits: it flushes for the others, who may be in the middle of a file for hours.
  */
 final class ChunkUploader implements AutoCloseable {
     private static final int BATCH_CHUNKS = 1024;
     private static final int BATCH_BYTES = 4 << 20;
-    private static final int NODE_BATCH_BYTES = 2 << 20;
+    private static final int NODE_BATCH_BYTES = 1 << 20;
 
     private final Shared job;
     private final ChunkSealer sealer;
+
+    /** Guarded by itself, as is its size. */
     private final List<Waiting> batch = new ArrayList<>();
+
     private long batchBytes;
 
     /** Even while the batch is empty, odd while it holds something. */
@@ -83,7 +87,8 @@ final class ChunkUploader implements AutoCloseable {
 
         private synchronized boolean add(Waiting node) {
             open.add(node);
-            openBytes += node.frame().length;
+            // Until a node is sent its entries stay in memory, however well it compresses.
+            openBytes += Math.max(node.frame().length, node.plainBytes());
             if (openBytes >= NODE_BATCH_BYTES || open.size() == BATCH_CHUNKS) {
                 close();
                 return true;
@@ -117,6 +122,10 @@ final class ChunkUploader implements AutoCloseable {
             return true;
         }
 
+        private synchronized boolean isBehind() {
+            return closed.size() > 1;
+        }
+
         private synchronized List<Waiting> next() {
             return closed.remove().nodes();
         }
@@ -129,7 +138,7 @@ final class ChunkUploader implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent")
     private record NodeBatch(List<Waiting> nodes, long[] flushes) {}
 
-    /** The storage failed, not the file that was being read. */
+    /** The storage or a file of the agent failed, not the file that was being read. */
     static final class Failed extends UncheckedIOException {
         private static final long serialVersionUID = 1;
 
@@ -144,10 +153,10 @@ final class ChunkUploader implements AutoCloseable {
      * @param before chunks that the file had and the storage has, by fingerprint: what is still the same
      *     need not be sealed again
      */
-    KnownChunk data(byte[] plain, int offset, int length, Map<ByteBuffer, Reference> before) {
+    KnownChunk data(byte[] plain, int offset, int length, PieceWriter.Earlier before) {
         job.monitor.checkCancelled();
         ByteBuffer fingerprint = ByteBuffer.wrap(sealer.fingerprint(plain, offset, length));
-        Reference same = before.isEmpty() ? null : before.get(fingerprint);
+        Reference same = before.find(fingerprint);
         if (same == null) {
             same = job.sealed.get(fingerprint);
         }
@@ -155,23 +164,33 @@ final class ChunkUploader implements AutoCloseable {
             return new KnownChunk(same.withLength(length), fingerprint);
         }
         ChunkSealer.Sealed sealed = sealer.data(plain, offset, length);
-        byte[] frame = sealed.frame();
-        if (!batch.isEmpty()
-                && (batchBytes + frame.length > BATCH_BYTES || batch.size() == BATCH_CHUNKS)) {
-            flush();
-        }
-        if (batch.isEmpty()) {
-            flushes.incrementAndGet(); // before the id is claimed: see isReady
-        }
-        if (job.dealtWith.add(sealed.reference().id())) {
-            job.unsent.add(sealed.reference().id());
-            batch.add(new Waiting(sealed.reference().id(), frame, length));
-            batchBytes += frame.length;
-        } else if (batch.isEmpty()) {
-            flushes.incrementAndGet();
+        if (gather(new Waiting(sealed.reference().id(), sealed.frame(), length))) {
+            sendReadyNodes();
         }
         job.sealed.put(fingerprint, sealed.reference());
         return new KnownChunk(sealed.reference().withLength(length), fingerprint);
+    }
+
+    /** @return whether the batch was full, and has been sent */
+    private boolean gather(Waiting chunk) {
+        synchronized (batch) {
+            boolean full =
+                    batchBytes + chunk.frame().length > BATCH_BYTES || batch.size() == BATCH_CHUNKS;
+            if (full) {
+                sendBatch();
+            }
+            if (batch.isEmpty()) {
+                flushes.incrementAndGet(); // before the id is claimed: see isReady
+            }
+            if (job.dealtWith.add(chunk.id())) {
+                job.unsent.add(chunk.id());
+                batch.add(chunk);
+                batchBytes += chunk.frame().length;
+            } else if (batch.isEmpty()) {
+                flushes.incrementAndGet();
+            }
+            return full;
+        }
     }
 
     /**
@@ -204,20 +223,42 @@ final class ChunkUploader implements AutoCloseable {
             job.unsent.add(id);
             if (job.add(new Waiting(id, sealed.frame(), plain.length))) {
                 sendReadyNodes();
+                catchUp();
             }
         }
         return sealed.reference();
     }
 
+    private void catchUp() {
+        if (job.isBehind()) {
+            job.sinks.forEach(ChunkUploader::sendBatch);
+            job.sending.lock();
+            try {
+                while (job.isReady()) {
+                    send(job.next());
+                }
+            } finally {
+                job.sending.unlock();
+            }
+        }
+    }
+
     /** Asks and sends what was gathered, and node batches that became ready. */
     void flush() {
-        if (!batch.isEmpty()) {
-            send(batch);
-            batch.clear();
-            batchBytes = 0;
-            flushes.incrementAndGet();
-        }
+        sendBatch();
         sendReadyNodes();
+    }
+
+    /** From any thread. */
+    private void sendBatch() {
+        synchronized (batch) {
+            if (!batch.isEmpty()) {
+                send(batch);
+                batch.clear();
+                batchBytes = 0;
+                flushes.incrementAndGet();
+            }
+        }
     }
 
     /** Sends all nodes: when every sink of the job was flushed. */

@@ -11,10 +11,10 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -109,7 +109,7 @@ public final class PartPieces {
     /**
      * A large file is being read.
      *
-     * @param chunks grows; synchronized on itself
+     * @param chunks grows; a {@link ChunkList}, or another list that is synchronized on itself
      */
     public void reading(List<KnownChunk> chunks) {
         reading.add(chunks);
@@ -133,6 +133,11 @@ public final class PartPieces {
         unfinished.remove(folder);
     }
 
+    /** Whether a chunk or node of this backup still waits to be sent. A node waits for all below it. */
+    public boolean isUnsent(ChunkId id) {
+        return unsent.contains(id);
+    }
+
     /** The storage has been given this. */
     void sent(ChunkId id) {
         written.remove(id);
@@ -145,36 +150,32 @@ public final class PartPieces {
      */
     synchronized Optional<ChunkId> save() throws IOException {
         Note note = notes.take(unsent::contains);
-        Set<Reference> sent = new LinkedHashSet<>();
         List<List<KnownChunk>> files;
         synchronized (reading) {
             files = List.copyOf(reading);
         }
-        for (List<KnownChunk> chunks : files) {
-            synchronized (chunks) {
-                chunks.forEach(chunk -> add(chunk.reference(), sent));
-            }
-        }
-        for (Unfinished folder : unfinished) {
-            folder.entriesSoFar().forEach(entry -> add(entry, sent));
-        }
-        written.keySet().removeIf(node -> !unsent.contains(node));
-        written.values().forEach(entries -> entries.forEach(entry -> add(entry, sent)));
-        if (sent.isEmpty()) {
-            return Optional.empty();
-        }
-        if (last != null) {
-            sent.add(last);
-        }
         try (ChunkSealer sealer = new ChunkSealer(keys)) {
-            Reference root =
-                    new ManifestWriter(
-                                    (plain, children) -> {
-                                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                                        storage.put(node.frame());
-                                        return node.reference();
-                                    })
-                            .sent(new ArrayList<>(sent));
+            Part sent = new Part(sealer);
+            for (List<KnownChunk> chunks : files) {
+                sent.addChunks(chunks);
+            }
+            // Before and after: meanwhile, folders are written and nodes are sent.
+            written.keySet().removeIf(node -> !unsent.contains(node));
+            Map<ChunkId, List<ManifestEntry>> waiting = new HashMap<>(written);
+            for (Unfinished folder : unfinished) {
+                sent.addEntries(folder.entriesSoFar());
+            }
+            waiting.putAll(written);
+            for (List<ManifestEntry> entries : waiting.values()) {
+                sent.addEntries(entries);
+            }
+            if (sent.isEmpty) {
+                return Optional.empty();
+            }
+            if (last != null) {
+                sent.list.add(last);
+            }
+            Reference root = sent.list.finish();
             storage.flush();
             storage.awaitDurable();
             PieceHeader header = PieceHeader.seal(record, job, true, chunking, root, keys);
@@ -188,6 +189,7 @@ public final class PartPieces {
             }
             note.keep(header.id());
             last = root;
+            sent.kept.forEach((chunks, count) -> chunks.kept = count);
             monitor.kept(header.id());
             log.info("job {}: part piece {} keeps what was sent", job, header.id());
             return Optional.of(header.id());
@@ -231,14 +233,63 @@ public final class PartPieces {
         };
     }
 
-    private void add(Reference chunk, Set<Reference> sent) {
-        if (!unsent.contains(chunk.id())) {
-            sent.add(chunk);
-        }
-    }
+    /** The manifest of a part piece, sent as it is gathered. It names the last one, and so only what long lists have gained since. */
+    private final class Part {
+        private final ManifestWriter.SentList list;
+        private final IdentityHashMap<ChunkList, Integer> kept = new IdentityHashMap<>();
+        private boolean isEmpty = true;
 
-    private void add(ManifestEntry entry, Set<Reference> sent) {
-        entry.content().forEach(chunk -> add(chunk, sent));
-        entry.subtree().filter(node -> !unsent.contains(node.id())).ifPresent(sent::add);
+        Part(ChunkSealer sealer) {
+            this.list =
+                    new ManifestWriter(
+                                    (plain, children) -> {
+                                        ChunkSealer.Sealed node = sealer.node(plain, children);
+                                        storage.put(node.frame());
+                                        return node.reference();
+                                    })
+                            .sentList();
+        }
+
+        /** @return false when the storage may lack it */
+        private boolean add(Reference reference) throws IOException {
+            if (unsent.contains(reference.id())) {
+                return false;
+            }
+            list.add(reference);
+            isEmpty = false;
+            return true;
+        }
+
+        void addChunks(List<KnownChunk> chunks) throws IOException {
+            if (!(chunks instanceof ChunkList growing)) {
+                for (KnownChunk chunk : List.copyOf(chunks)) {
+                    add(chunk.reference());
+                }
+                return;
+            }
+            int count = kept.getOrDefault(growing, growing.kept);
+            isEmpty &= count == 0;
+            boolean unbroken = true;
+            for (Iterator<KnownChunk> rest = growing.from(count); rest.hasNext(); ) {
+                unbroken &= add(rest.next().reference());
+                count += unbroken ? 1 : 0;
+            }
+            kept.put(growing, count);
+        }
+
+        void addEntries(List<ManifestEntry> entries) throws IOException {
+            for (ManifestEntry entry : entries) {
+                if (entry.content() instanceof ChunkList.References content) {
+                    addChunks(content.chunks());
+                } else {
+                    for (Reference chunk : entry.content()) {
+                        add(chunk);
+                    }
+                }
+                if (entry.subtree().isPresent()) {
+                    add(entry.subtree().get());
+                }
+            }
+        }
     }
 }

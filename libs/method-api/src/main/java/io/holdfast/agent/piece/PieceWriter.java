@@ -9,6 +9,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
+import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.transport.wire.WireCodec;
@@ -18,6 +19,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -36,6 +38,12 @@ import org.jspecify.annotations.Nullable;
  * <p>A writer is used once. Each thread of the source has a {@link Lane} of its own.
  */
 public final class PieceWriter {
+    /** Of one file or stream, in chunks of average size. Each 2,500 of them have a manifest node, which takes memory. */
+    private static final long MOST_CHUNKS = 1 << 27;
+
+    /** Of one folder. Further nodes are sealed and offered again by the next backup. */
+    private static final int MOST_REMEMBERED_NODES = 1 << 14;
+
     private final Spec spec;
     private final ClientKeys keys;
     private final JobStorage storage;
@@ -51,8 +59,24 @@ public final class PieceWriter {
      *
      * @param record the catalog's fields; the writer completes the size and {@code optional}
      * @param beside what the piece holds beside what its source reads
+     * @param scratchFolder for the {@link ScratchFile}s of long lists
      */
-    public record Spec(UUID job, CatalogRecord record, Chunking chunking, Beside beside) {
+    public record Spec(
+            UUID job,
+            CatalogRecord record,
+            Chunking chunking,
+            Beside beside,
+            TempFileFolder scratchFolder) {
+        /** With long lists in the system's temporary folder. */
+        public Spec(UUID job, CatalogRecord record, Chunking chunking, Beside beside) {
+            this(job, record, chunking, beside, TempFileFolder.ofSystem());
+        }
+
+        /** The same piece, with long lists in this folder. */
+        public Spec withScratchFolder(TempFileFolder folder) {
+            return new Spec(job, record, chunking, beside, folder);
+        }
+
         /** A piece of one source. */
         public Spec(UUID job, CatalogRecord record, Chunking chunking) {
             this(job, record, chunking, Beside.NOTHING);
@@ -80,6 +104,15 @@ public final class PieceWriter {
 
         /** Gives all data to the writer; each answer has the name that it is to have in the top folder. */
         List<Contents> readInto(PieceWriter writer, JobStorage storage) throws IOException;
+    }
+
+    /** Chunks that the storage has from an earlier backup: these are not sealed again. */
+    public interface Earlier {
+        /** There are none. */
+        Earlier NONE = _ -> null;
+
+        /** The chunk with this fingerprint; null when it is not known. */
+        @Nullable Reference find(ByteBuffer fingerprint);
     }
 
     /** A method's half of a backup: the reading. */
@@ -159,20 +192,27 @@ public final class PieceWriter {
             parts.trySave();
             throw e;
         } finally {
-            lanes.forEach(lane -> lane.sink.close());
+            lanes.forEach(Lane::close);
         }
     }
 
     private Contents withBeside(Contents own) throws JobFailed {
-        if (!beside.isEmpty() && !hasTop) {
-            throw new JobFailed(
-                    "The top folder of this backup has too many names to take the client's named"
-                            + " sources, too; nothing was backed up");
+        if (!hasTop) {
+            requireNothingBeside();
         }
         return new Contents(
                 own.top(),
                 own.bytes() + beside.stream().mapToLong(Contents::bytes).sum(),
                 own.files() + beside.stream().mapToLong(Contents::files).sum());
+    }
+
+    /** For a source that will not write its top folder by {@link Lane#top}, as soon as it knows. */
+    public void requireNothingBeside() throws JobFailed {
+        if (!beside.isEmpty()) {
+            throw new JobFailed(
+                    "The top folder of this backup has too many names to take the client's named"
+                            + " sources, too; nothing was backed up");
+        }
     }
 
     /** What the job reports to. */
@@ -221,31 +261,56 @@ public final class PieceWriter {
     public final class Lane {
         private final ChunkUploader sink = new ChunkUploader(shared, new ChunkSealer(keys));
         private final ManifestWriter manifest = new ManifestWriter(sink::node);
+        private final ScratchFile scratch = new ScratchFile(spec.scratchFolder());
         private @Nullable Chunker chunker;
 
         private Lane() {}
+
+        /** An empty list for the chunks of a stream. The lane's earlier lists cannot grow any more; all last until {@link #write} ends. */
+        public ChunkList newList() {
+            return new ChunkList(scratch);
+        }
+
+        /** @throws JobFailed when a file or stream with so much data is too large: 128 TiB with the default chunking */
+        public void requireSize(long bytes) throws JobFailed {
+            long most = MOST_CHUNKS * spec.chunking().averageBytes();
+            if (bytes > most) {
+                throw new JobFailed(
+                        String.format(
+                                Locale.ROOT,
+                                "it has more than %,d GiB of data, the limit for one file or dump. Split it",
+                                most >> 30));
+            }
+        }
+
+        private void close() {
+            sink.close();
+            scratch.close();
+        }
 
         /**
          * Takes a whole content that is too small to be cut; keeps no array.
          *
          * @param length from 1 to the chunking's smallest size, or to 32 KiB
-         * @param before as for {@link #stream}
          */
-        public KnownChunk small(byte[] plain, int length, Map<ByteBuffer, Reference> before) {
+        public KnownChunk small(byte[] plain, int length, Earlier before) {
             monitor.countRead(length);
             return sink.data(plain, 0, length, before);
+        }
+
+        /** The same, with the earlier chunks by fingerprint. */
+        public KnownChunk small(byte[] plain, int length, Map<ByteBuffer, Reference> before) {
+            return small(plain, length, before::get);
         }
 
         /**
          * Reads a stream to its end, and leaves it open.
          *
-         * @param before chunks that the storage has, by fingerprint: these are not sealed again
-         * @param chunks gets each chunk as soon as it is cut
+         * @param chunks gets each chunk as soon as it is cut; see {@link #newList}
          * @return how many bytes the stream had
-         * @throws IOException when the stream failed
+         * @throws IOException when the stream failed, or is too long
          */
-        public long stream(
-                InputStream in, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
+        public long stream(InputStream in, Earlier before, List<KnownChunk> chunks)
                 throws IOException {
             InputStream source = new Counted(in);
             Chunker cutter = chunker;
@@ -259,8 +324,16 @@ public final class PieceWriter {
             while (cutter.next()) {
                 chunks.add(sink.data(cutter.buffer(), cutter.offset(), cutter.length(), before));
                 bytes += cutter.length();
+                requireSize(bytes);
             }
             return bytes;
+        }
+
+        /** The same, with the earlier chunks by fingerprint. */
+        public long stream(
+                InputStream in, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
+                throws IOException {
+            return stream(in, before::get, chunks);
         }
 
         /** Writes the node of a folder, whose entries are sorted by name as unsigned bytes. */
@@ -288,8 +361,11 @@ public final class PieceWriter {
             Reference top =
                     new ManifestWriter(
                                     (plain, children) -> {
-                                        nodes.add(sink.node(plain, children, before));
-                                        return nodes.getLast().reference();
+                                        KnownChunk node = sink.node(plain, children, before);
+                                        if (nodes.size() < MOST_REMEMBERED_NODES) {
+                                            nodes.add(node);
+                                        }
+                                        return node.reference();
                                     })
                             .directory(entries);
             whole.ifPresent(fingerprint -> nodes.add(new KnownChunk(top, fingerprint)));

@@ -1,9 +1,10 @@
 package io.holdfast.agent.stream;
 
-import io.holdfast.agent.piece.HeapGuard;
+import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
@@ -11,6 +12,7 @@ import io.holdfast.chunk.Timestamp;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,19 +74,10 @@ public final class DumpWriter {
      * @return how many bytes it had
      */
     public long add(String name, InputStream in) throws IOException {
-        List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>());
+        ChunkList chunks = context.lane().newList();
         context.writer().parts().reading(chunks);
-        BoundedDumpStream bounded = new BoundedDumpStream(in, chunks::size, HeapGuard.HEAP::spare);
-        long size;
-        try {
-            size = context.lane().stream(bounded, Map.of(), chunks);
-        } finally {
-            if (bounded.wasEnded()) {
-                // No part piece keeps them, and the job's other sources need the memory.
-                chunks.clear();
-            }
-        }
-        put(name, size, chunks.stream().map(KnownChunk::reference).toList());
+        long size = context.lane().stream(in, PieceWriter.Earlier.NONE, chunks);
+        put(name, size, ChunkList.references(chunks));
         monitor().countFile();
         return size;
     }
@@ -132,7 +125,15 @@ public final class DumpWriter {
 
     /** Adds the streams and notes of {@link #before}, without its folders. Nothing is read, sent or stored for it. */
     public void keep(StoredDump before) {
-        before.files().forEach((name, file) -> put(name, file.size(), List.copyOf(file.content())));
+        ByteBuffer noFingerprint = ByteBuffer.allocate(ChunkSealer.FINGERPRINT_BYTES);
+        before.files()
+                .forEach((name, file) -> {
+                    // A copy: a part piece may need the list when the earlier backup is closed.
+                    ChunkList chunks = context.lane().newList();
+                    file.content()
+                            .forEach(chunk -> chunks.add(new KnownChunk(chunk, noFingerprint)));
+                    put(name, file.size(), ChunkList.references(chunks));
+                });
     }
 
     private void put(String name, long size, List<Reference> content) {

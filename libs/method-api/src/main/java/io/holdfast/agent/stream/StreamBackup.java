@@ -122,7 +122,12 @@ public final class StreamBackup {
 
     private PieceWriter.Spec withDumps() {
         PieceWriter.Spec piece = backup.piece();
-        return new PieceWriter.Spec(piece.job(), piece.record(), piece.chunking(), this::dumpAll);
+        return new PieceWriter.Spec(
+                piece.job(),
+                piece.record(),
+                piece.chunking(),
+                this::dumpAll,
+                piece.scratchFolder());
     }
 
     private Method.Transfer alone() {

@@ -7,9 +7,11 @@ import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -59,7 +61,7 @@ public final class BackupJob {
      * @param sources paths below {@code source}, to which the backup keeps; empty for all of it
      * @param rules what is left out
      * @param mounted folders on which a disk was mounted at the last backup, as {@link Result#mounted} told them
-     * @param cacheFolder where file caches are kept; it must exist
+     * @param cacheFolder where file caches and the scratch files of long lists are kept; it must exist
      * @param workers threads that read; each holds about 20 MB
      * @param beside what else the piece holds
      */
@@ -138,9 +140,24 @@ public final class BackupJob {
         /** The piece is about to be committed. */
         default void beforeCommit() throws IOException {}
 
-        /** Memory for what folders hold until they are complete, in bytes. */
-        default long entryBytes() {
-            return Runtime.getRuntime().maxMemory() / 5 * 4;
+        /** What looks at the source. */
+        default FileScanner scanner(FileScanner.Rules rules) {
+            return new FileScanner(rules);
+        }
+
+        /** The heap is measured whenever folders hold so many bytes more, or less. */
+        default long measureStep() {
+            return Runtime.getRuntime().maxMemory() / 64;
+        }
+
+        /** See {@link ExternalSorter#MEMORY_BYTES}. */
+        default int sortBytes() {
+            return ExternalSorter.MEMORY_BYTES;
+        }
+
+        /** See {@link LargeFolderSlicer#MOST_NAMES}. */
+        default int mostNames() {
+            return LargeFolderSlicer.MOST_NAMES;
         }
 
         /** See {@link HeapGuard#spare}. */
@@ -182,7 +199,7 @@ public final class BackupJob {
         this.monitor = monitor;
         this.clock = clock;
         this.hook = hook;
-        this.scanner = new FileScanner(spec.rules());
+        this.scanner = hook.scanner(spec.rules());
     }
 
     /**
@@ -206,7 +223,12 @@ public final class BackupJob {
         Path cacheFile = spec.cacheFolder().resolve(cacheName(cacheKey));
         Path partFile = cacheFile.resolveSibling(cacheFile.getFileName() + ".part");
         PieceWriter.Spec piece =
-                new PieceWriter.Spec(spec.job(), spec.record(), spec.chunking(), spec.beside());
+                new PieceWriter.Spec(
+                        spec.job(),
+                        spec.record(),
+                        spec.chunking(),
+                        spec.beside(),
+                        new TempFileFolder(spec.cacheFolder()));
         Set<ChunkId> lacking = new HashSet<>();
         for (int pass = 1; pass <= MAX_PASSES; pass++) {
             try (FileCacheLookup known =
@@ -249,7 +271,7 @@ public final class BackupJob {
     private static void commitCache(FileCache.Writer next, Path cacheFile, ChunkId piece) {
         try {
             next.commit(piece);
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             // The piece is committed; the next incremental reads more than it must.
             log.warn("file cache {} not written: {}", cacheFile, e.getMessage());
         }

@@ -1,14 +1,19 @@
 package io.holdfast.agent.files;
 
+import com.google.common.collect.Iterators;
+import com.google.common.collect.Lists;
+import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.agent.piece.ScratchFile;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.Reference;
+import io.holdfast.common.TempFileFolder;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
@@ -17,15 +22,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupTreeReader implements PieceWriter.Source {
     /** What an entry of a folder takes in memory until the folder is complete, without its name. */
-    private static final int ENTRY_BYTES = 500;
+    private static final int ENTRY_BYTES = 500 + ExternalSorter.OBJECT_BYTES;
 
     private static final String NO_MEMORY =
             "this agent has no memory for more in one folder. Give it more: -Xmx in HOLDFAST_JAVA_OPTS";
@@ -78,7 +85,7 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final MountPointTracker mounts;
     private final ReadWorkQueue queue;
     private final FolderHeapBudget memory;
-    private final HardLinkTracker inodes = new HardLinkTracker();
+    private final HardLinkTracker inodes;
     private final boolean seesAllAttributes = Posix.isRoot();
     private volatile @Nullable ManifestEntry top;
 
@@ -93,8 +100,9 @@ final class BackupTreeReader implements PieceWriter.Source {
 
     private final LongAdder unchangedCount = new LongAdder();
     private final LongAdder excludedCount = new LongAdder();
-    private final long mostEntryBytes;
-    private final AtomicLong entryBytes = new AtomicLong();
+
+    /** Of the folders that were cut into slices, and are not written yet. */
+    private final Map<FolderInProgress, ScratchFile> sortedNames = new ConcurrentHashMap<>();
 
     /** The source, or the folder that holds the one file that is the source; open while it runs. */
     private int sourceFolder = -1;
@@ -115,8 +123,8 @@ final class BackupTreeReader implements PieceWriter.Source {
                 new IncludeFilter(spec.sources().stream().map(RestoreFolderManager::utf8).toList());
         this.counts = new SourceFileCounts(sources, spec.sources().size());
         this.mounts = new MountPointTracker(spec.source(), spec.mounted());
-        this.mostEntryBytes = hook.entryBytes();
-        this.memory = new FolderHeapBudget(hook::spareBytes, mostEntryBytes / 50);
+        this.memory = new FolderHeapBudget(hook::spareBytes, hook.measureStep());
+        this.inodes = new HardLinkTracker(spec.cacheFolder());
         this.queue = new ReadWorkQueue(spec.job(), monitor);
     }
 
@@ -138,8 +146,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             for (int i = 0; i < Math.max(1, spec.workers()); i++) {
                 workers.add(new Worker(writer));
             }
-            begin(workers.getFirst(), stat, path);
             try (PartPieces.Saving _ = writer.parts().every(hook.partEvery())) {
+                begin(workers.getFirst(), stat, path);
                 queue.work(workers);
             }
             for (byte[] lost : sources.notFound()) {
@@ -157,6 +165,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             return new PieceWriter.Contents(entry, sourceBytes.sum(), fileCount.sum());
         } finally {
             workers.forEach(Worker::close);
+            sortedNames.values().forEach(ScratchFile::close);
             Posix.close(sourceFolder);
         }
     }
@@ -194,6 +203,7 @@ final class BackupTreeReader implements PieceWriter.Source {
 
     @Override
     public void beforeCommit() throws IOException {
+        next.writeSent(_ -> false);
         hook.beforeCommit();
         scanner.report(monitor);
         if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
@@ -270,15 +280,17 @@ final class BackupTreeReader implements PieceWriter.Source {
     /** One of the threads that read the tree, with what it needs for itself. */
     private final class Worker implements ReadWorkQueue.Worker {
         private final FolderHandles open = new FolderHandles(sourceFolder, view);
+        private final PieceWriter writer;
         private final PieceWriter.Lane lane;
         private final PartPieces parts;
         private final FileContentReader reader;
         private final SmallFileBundler bundle = new SmallFileBundler();
 
         Worker(PieceWriter writer) {
+            this.writer = writer;
             this.lane = writer.newLane();
             this.parts = writer.parts();
-            this.reader = new FileContentReader(pass, open, lane, parts);
+            this.reader = new FileContentReader(pass, scanner, open, lane, parts);
         }
 
         void close() {
@@ -294,20 +306,36 @@ final class BackupTreeReader implements PieceWriter.Source {
         public void folder(FolderInProgress folder) throws IOException {
             byte[] path = folder.path();
             memory.begin(folder);
-            if (!folder.slice.isEmpty()) {
-                entries(folder, path, folder.slice);
+            if (folder.slice != null) {
+                entries(folder, path, Lists.newArrayList(folder.slice.names()));
                 return;
             }
-            List<byte[]> found;
+            List<byte[]> names;
+            try (FolderListing found = new FolderListing(pass)) {
+                if (!list(folder, path, found)) {
+                    return;
+                }
+                names =
+                        fewOrSliced(
+                                folder,
+                                Iterators.filter(
+                                        found.sorted(), wanted(folder, path, found)::test));
+            }
+            entries(folder, path, names);
+        }
+
+        /** @return false when the folder has vanished */
+        private boolean list(FolderInProgress folder, byte[] path, FolderListing found)
+                throws IOException {
             try {
-                found = scanner.list(open(path), path, name -> fits(folder, name));
+                found.read(scanner, open(path), path);
             } catch (NoSuchFileException e) {
                 if (folder.parent == null) {
                     throw new JobFailed("Source " + source + " vanished during the backup");
                 }
                 monitor.warning(path, "vanished before it was read");
                 completed(folder.parent);
-                return;
+                return false;
             } catch (FileSystemException | Posix.Failure e) {
                 if (folder.parent == null) {
                     throw new JobFailed(
@@ -319,8 +347,13 @@ final class BackupTreeReader implements PieceWriter.Source {
                 }
                 monitor.leaveOut(
                         path, "cannot be read, kept as empty folder: " + FileScanner.reason(e));
-                found = List.of();
             }
+            return true;
+        }
+
+        /** Tells what is remarkable about a listed folder, and answers which of its names are backed up. */
+        private Predicate<byte[]> wanted(FolderInProgress folder, byte[] path, FolderListing found)
+                throws IOException {
             if (found.isEmpty() && sources.names(path)) {
                 counts.empty(path);
                 monitor.warning(path, "this source is an empty folder: is it not mounted?");
@@ -341,31 +374,41 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
             if (folder.parent != null
                     && !sources.leadsTo(path)
-                    && found.stream().anyMatch(FileScanner::isCacheTag)
+                    && found.hasCacheTag()
                     && scanner.isCache(open(path))) {
                 monitor.info(path, "is marked as a cache by its CACHEDIR.TAG, and skipped");
-                excludedCount.add(found.size() - 1L);
-                found = found.stream().filter(FileScanner::isCacheTag).toList();
+                excludedCount.add(found.count() - 1);
+                return FileScanner::isCacheTag;
             }
-            if (sources.wants(path)) {
-                found =
-                        ChunkStoreExclusion.withoutStore(
-                                pass, open, path, found, above == null || sources.leadsTo(path));
-            }
-            folder.bytes = LargeFolderSlicer.memory(found);
-            long held = entryBytes.addAndGet(folder.bytes);
-            if (found.size() > hook.folderNames() && held < mostEntryBytes / 4 * 3) {
-                LargeFolderSlicer.of(found, hook.folderNames())
-                        .reversed()
-                        .forEach(s -> queue.offer(folder.cut(s)));
-                found = List.of();
-            }
-            entries(folder, path, found);
+            return found.hasStoreMarker() && sources.wants(path)
+                    ? ChunkStoreExclusion.withoutStore(
+                            pass, open, path, above == null || sources.leadsTo(path))
+                    : _ -> true;
         }
 
-        private boolean fits(FolderInProgress folder, byte[] name) {
-            memory.add(folder, LargeFolderSlicer.NAME_BYTES + name.length);
-            return memory.hasRoom(folder);
+        /** The names of a folder, or none when they are many: it then waits for its slices. */
+        private List<byte[]> fewOrSliced(FolderInProgress folder, Iterator<byte[]> sorted)
+                throws JobFailed {
+            List<byte[]> first = Lists.newArrayList(Iterators.limit(sorted, hook.folderNames()));
+            if (!sorted.hasNext()) {
+                return first;
+            }
+            if (folder.parent == null) {
+                writer.requireNothingBeside();
+            }
+            ScratchFile file = new ScratchFile(new TempFileFolder(spec.cacheFolder()));
+            sortedNames.put(folder, file);
+            List<LargeFolderSlicer.Slice> slices =
+                    LargeFolderSlicer.of(
+                            Iterators.concat(first.iterator(), sorted), hook.folderNames(), file);
+            memory.add(
+                    folder, file.memory() + (long) LargeFolderSlicer.SLICE_BYTES * slices.size());
+            if (!memory.admits(folder)) {
+                monitor.leaveOut(folder.path(), "kept as empty folder: " + NO_MEMORY);
+                return List.of();
+            }
+            slices.reversed().forEach(slice -> queue.offer(folder.cut(slice)));
+            return List.of();
         }
 
         private void entries(FolderInProgress folder, byte[] path, List<byte[]> found)
@@ -378,20 +421,14 @@ final class BackupTreeReader implements PieceWriter.Source {
             int done = 0;
             for (byte[] name : found) {
                 monitor.checkCancelled();
-                long bytes = ENTRY_BYTES;
-                if (!memory.admits(folder)
-                        || folder.bytes + bytes > mostEntryBytes
-                        || entryBytes.get() + bytes > mostEntryBytes
-                                && folder.bytes > mostEntryBytes / 4) {
+                if (!memory.admits(folder)) {
                     monitor.leaveOut(
                             path,
                             "%d of the %d files and folders in it are skipped: %s"
                                     .formatted(found.size() - done, found.size(), NO_MEMORY));
                     break;
                 }
-                memory.add(folder, bytes);
-                entryBytes.addAndGet(bytes);
-                folder.bytes += bytes;
+                memory.add(folder, ENTRY_BYTES + name.length);
                 entry(folder, path, name, known);
                 done++;
             }
@@ -673,7 +710,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                                     content.size(),
                                     inode,
                                     content.holes(),
-                                    content.references(),
+                                    ChunkList.references(content.chunks()),
                                     content.place().offset())
                             .withDigest(content.digest());
             if (!add(folder, file)) {
@@ -710,7 +747,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             FolderInProgress at = folder;
             while (at != null && at.pending.decrementAndGet() == 0) {
                 write(at);
-                entryBytes.addAndGet(-at.bytes);
+                Optional.ofNullable(sortedNames.remove(at)).ifPresent(ScratchFile::close);
                 memory.end(at);
                 at = at.parent;
             }
@@ -722,12 +759,12 @@ final class BackupTreeReader implements PieceWriter.Source {
             entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
             Reference node = folder.node(lane, entries);
             parts.finished(folder, node, entries);
-            next.finished(folder, folder.knownSoFar());
+            next.finished(folder, node.id(), parts::isUnsent);
             FolderInProgress above = folder.parent;
             if (above == null) {
                 top = entryOf(folder, node);
                 queue.end();
-            } else if (folder.slice.isEmpty()) {
+            } else if (folder.slice == null) {
                 var _ = add(above, entryOf(folder, node));
             } else if (!entries.isEmpty()) {
                 above.add(

@@ -4,10 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,24 +20,21 @@ final class ChunkStoreExclusion {
 
     private ChunkStoreExclusion() {}
 
+    static boolean isMarker(byte[] name) {
+        return Arrays.equals(name, MARKER);
+    }
+
     /**
-     * The names in a folder that are to be backed up; logs why when a store is left out.
+     * Which names are to be backed up of a folder that has a {@link #isMarker}; logs why when a store is left out.
      *
      * @param isSource whether the folder was named as a source, or leads to one
      */
-    static List<byte[]> withoutStore(
-            BackupJob.Pass pass,
-            FolderHandles folders,
-            byte[] path,
-            List<byte[]> sorted,
-            boolean isSource) {
-        Optional<String> store =
-                Collections.binarySearch(sorted, MARKER, Arrays::compareUnsigned) < 0
-                        ? Optional.empty()
-                        : incarnation(folders, path);
+    static Predicate<byte[]> withoutStore(
+            BackupJob.Pass pass, FolderHandles folders, byte[] path, boolean isSource) {
+        Optional<String> store = incarnation(folders, path);
         boolean receives = store.equals(Optional.of(pass.store().toString()));
         if (store.isEmpty() || (isSource && !receives)) {
-            return sorted;
+            return _ -> true;
         }
         String own = "skipped: this is the chunk store that receives the backup";
         if (!receives) {
@@ -51,7 +47,7 @@ final class ChunkStoreExclusion {
         } else {
             pass.monitor().info(path, own);
         }
-        return sorted.stream().filter(name -> !PARTS.contains(new String(name, UTF_8))).toList();
+        return name -> !PARTS.contains(new String(name, UTF_8));
     }
 
     private static Optional<String> incarnation(FolderHandles folders, byte[] path) {

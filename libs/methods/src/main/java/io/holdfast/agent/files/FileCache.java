@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.chunk.ChunkId;
@@ -35,19 +36,21 @@ import org.jspecify.annotations.Nullable;
  * Only a hint: the storage verifies every piece. It contains chunk keys, so only the agent may read it.
  *
  * <p>A cache belongs to one {@link Key}. A file of another key, of another version, or damaged, is
- * ignored as a whole; a damaged block makes its folder's files be read again. Only the index (16
- * bytes a folder) is held in memory.
+ * ignored as a whole; a damaged block makes its folder's files be read again. The index and long lists of
+ * chunks stay in the file.
  *
  * <pre>
- * file    = magic "HFCACHE6"  u32 length  key bytes  u32 crc32c(key bytes)
- *           block*            u32 count (u64 hash, u64 offset)*  u32 crc32c(index)
+ * file    = magic "HFCACHE7"  u32 length  key bytes  u32 crc32c(key bytes)
+ *           (list | block)*   u32 count (u64 hash, u64 offset)*  u32 crc32c(index)
  *                     32 piece  u64 index offset  magic
  * block   = u32 length  u32 crc32c(payload)  payload
  * payload = u32 n path  u32 count  file*
  * file    = u16 n name  i64 size mtime ctime inode digest  u32 flags  place  u32 n hole  u32 n chunk
+ *           for more than 4 chunks, since "HFCACHE7": u32 n  u64 offset of their list  u32 crc32c(list)
  *           the top bit of flags: the file has no extended attributes
  *           before "HFCACHE5": a device number for the digest, and that bit overlooked some ACLs; both are ignored
  * place   = u16 offset total, of a file in a {@link SmallFileBundler}; else zeros. "HFCACHE3" is the same without it
+ * list    = chunk*
  * hole    = i64 offset length
  * chunk   = 32 id  32 content key  16 fingerprint  u32 length (0: unknown; not there before "HFCACHE6")
  * </pre>
@@ -63,9 +66,10 @@ public final class FileCache implements Closeable {
     /** Under this name a folder has its own manifest nodes. */
     static final Name NODES = new Name(new byte[0]);
 
-    private static final long MAGIC = 0x48464341_43484536L; // HFCACHE6
-    private static final long WITH_DIGESTS = MAGIC - 1;
-    private static final long WITHOUT_BUNDLES = MAGIC - 3;
+    private static final long MAGIC = 0x48464341_43484537L; // HFCACHE7
+    private static final long WITH_LENGTHS = MAGIC - 1;
+    private static final long WITH_DIGESTS = MAGIC - 2;
+    private static final long WITHOUT_BUNDLES = MAGIC - 4;
 
     /** Linux keeps this flag of files for others to use; a program that does not know it here drops it. */
     private static final int BARE = 1 << 31;
@@ -73,8 +77,9 @@ public final class FileCache implements Closeable {
     private static final int ENTRIES_PER_BLOCK = 4096;
     private static final int USUAL_BLOCK_BYTES = 2 << 20;
     private static final int MAX_BLOCK_BYTES = 64 << 20;
-    private static final int FINGERPRINT_BYTES = 16;
-    private static final int CHUNK_BYTES = ChunkId.BYTES + Reference.KEY_BYTES + FINGERPRINT_BYTES;
+
+    /** Of the offset and checksum of a list. */
+    private static final int LIST_BYTES = 12;
 
     /** Of a file without its name, holes and chunks. */
     private static final int FILE_BYTES = 58;
@@ -87,16 +92,14 @@ public final class FileCache implements Closeable {
     private static final int MAX_KEY_BYTES = 1 << 16;
 
     private final FileChannel file;
-    private final long[] hashes;
-    private final long[] offsets;
+    private final FileCacheIndex index;
     private final ChunkId piece;
     private final long magic;
 
-    private FileCache(FileChannel file, long[] hashes, long[] offsets, ChunkId piece, long magic) {
+    private FileCache(FileChannel file, FileCacheIndex index, ChunkId piece, long magic) {
         this.magic = magic;
         this.file = file;
-        this.hashes = hashes;
-        this.offsets = offsets;
+        this.index = index;
         this.piece = piece;
     }
 
@@ -144,10 +147,10 @@ public final class FileCache implements Closeable {
             List<Hole> holes,
             List<KnownChunk> content,
             SmallFileBundler.Place place) {
-        /** Copies the lists. */
+        /** Copies the lists that are in memory. */
         public Known {
             holes = List.copyOf(holes);
-            content = List.copyOf(content);
+            content = ChunkList.copyOf(content);
         }
 
         /** A folder's own entry. */
@@ -175,7 +178,7 @@ public final class FileCache implements Closeable {
         }
     }
 
-    /** The chunks that a file had, by fingerprint, but for those that the storage lacks. */
+    /** The few chunks that a file or a folder had, by fingerprint, but for those that the storage lacks. */
     static Map<ByteBuffer, Reference> byFingerprint(@Nullable Known before, Set<ChunkId> lacking) {
         if (before == null) {
             return Map.of();
@@ -243,49 +246,27 @@ public final class FileCache implements Closeable {
         if (tail.getLong() != magic || indexOffset < 0 || indexOffset > size - END_BYTES - 8) {
             throw new Unusable(path, "damaged (end of the file)");
         }
-        long indexBytes = size - END_BYTES - indexOffset;
-        if (indexBytes > 1 << 28) {
-            throw new Unusable(path, "damaged (size of the index)");
-        }
-        byte[] indexPart = read(file, indexOffset, (int) indexBytes);
-        ByteBuffer index = ByteBuffer.wrap(indexPart);
-        int count = index.getInt();
-        if (count < 0 || 8 + 16L * count != indexBytes) {
-            throw new Unusable(path, "damaged (count of the index)");
-        }
-        CRC32C crc = new CRC32C();
-        crc.update(indexPart, 0, 4 + 16 * count);
-        long[] hashes = new long[count];
-        long[] offsets = new long[count];
-        for (int i = 0; i < count; i++) {
-            hashes[i] = index.getLong();
-            offsets[i] = index.getLong();
-        }
-        if (index.getInt() != (int) crc.getValue()) {
-            throw new Unusable(path, "damaged (checksum of the index)");
-        }
-        return new FileCache(file, hashes, offsets, ChunkId.of(end, 0, ChunkId.BYTES), magic);
+        FileCacheIndex index =
+                new FileCacheIndex(records(file), indexOffset, size - END_BYTES - indexOffset);
+        return new FileCache(file, index, ChunkId.of(end, 0, ChunkId.BYTES), magic);
     }
 
     /**
-     * The files of a folder that were known, by {@link Name}. Empty when the folder is not known.
+     * The files of a folder that were known, by {@link Name}. Empty when the folder is not known. Their chunks can be read until
+     * the cache is closed.
      *
      * @param folder path below the source, as bytes; empty for the source itself
      * @throws IOException when its block is damaged: treat the folder as unknown
      */
     public Map<Name, Known> folder(byte[] folder) throws IOException {
-        long hash = hash(folder);
-        int at = Arrays.binarySearch(hashes, hash);
-        if (at < 0) {
+        List<Long> blocks = index.blocks(hash(folder));
+        if (blocks.isEmpty()) {
             return Map.of();
-        }
-        while (at > 0 && hashes[at - 1] == hash) {
-            at--;
         }
         Map<Name, Known> found = new HashMap<>();
         try {
-            for (; at < hashes.length && hashes[at] == hash; at++) {
-                block(offsets[at], folder, found);
+            for (long offset : blocks) {
+                block(offset, folder, found);
             }
         } catch (RuntimeException e) {
             throw new IOException("damaged block of the file cache: " + e.getMessage(), e);
@@ -355,23 +336,7 @@ public final class FileCache implements Closeable {
             for (int k = 0; k < holeCount; k++) {
                 holes.add(new Hole(payload.getLong(), payload.getLong()));
             }
-            int chunks = payload.getInt();
-            if (chunks < 0 || chunks > payload.remaining() / CHUNK_BYTES) {
-                throw new IOException("damaged block of the file cache (chunks)");
-            }
-            List<KnownChunk> content = new ArrayList<>(chunks);
-            for (int k = 0; k < chunks; k++) {
-                int at = payload.position();
-                ChunkId id = ChunkId.of(bytes, at, ChunkId.BYTES);
-                Reference reference =
-                        Reference.of(id, bytes, at + ChunkId.BYTES, Reference.KEY_BYTES);
-                payload.position(at + ChunkId.BYTES + Reference.KEY_BYTES);
-                ByteBuffer fingerprint = ByteBuffer.wrap(bytes(payload, FINGERPRINT_BYTES));
-                content.add(
-                        new KnownChunk(
-                                reference.withLength(magic == MAGIC ? payload.getInt() : 0),
-                                fingerprint));
-            }
+            List<KnownChunk> content = chunks(payload);
             into.put(
                     new Name(name),
                     new Known(
@@ -387,6 +352,34 @@ public final class FileCache implements Closeable {
                             content,
                             place));
         }
+    }
+
+    private List<KnownChunk> chunks(ByteBuffer payload) throws IOException {
+        int count = payload.getInt();
+        if (magic == MAGIC && count > ChunkList.FEW) {
+            return list(count, payload.getLong(), payload.getInt());
+        }
+        if (count < 0 || count > payload.remaining() / (ChunkList.RECORD_BYTES - Integer.BYTES)) {
+            throw new IOException("damaged block of the file cache (chunks)");
+        }
+        List<KnownChunk> content = new ArrayList<>(count);
+        for (int k = 0; k < count; k++) {
+            content.add(ChunkList.decode(payload, magic >= WITH_LENGTHS));
+        }
+        return content;
+    }
+
+    /** Checks a whole list now: when it is used, it is too late to read the file instead. */
+    private ChunkList list(int count, long offset, int checksum) throws IOException {
+        CRC32C crc = new CRC32C();
+        long end = offset + (long) ChunkList.RECORD_BYTES * count;
+        for (long at = offset; at < end; at += SMALL_READ_BYTES) {
+            crc.update(read(file, at, (int) Math.min(SMALL_READ_BYTES, end - at)));
+        }
+        if ((int) crc.getValue() != checksum) {
+            throw new IOException("damaged list of the file cache (checksum)");
+        }
+        return new ChunkList(records(file), offset, count);
     }
 
     @Override
@@ -414,13 +407,19 @@ public final class FileCache implements Closeable {
             throw new IOException("the file is too short");
         }
         byte[] bytes = new byte[length];
-        ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        while (buffer.hasRemaining()) {
-            if (file.read(buffer, offset + buffer.position()) < 0) {
-                throw new IOException("the file is too short");
-            }
-        }
+        records(file).read(offset, bytes, length);
         return bytes;
+    }
+
+    private static ChunkList.Records records(FileChannel file) {
+        return (position, into, length) -> {
+            ByteBuffer buffer = ByteBuffer.wrap(into, 0, length);
+            while (buffer.hasRemaining()) {
+                if (file.read(buffer, position + buffer.position()) < 0) {
+                    throw new IOException("the file is too short");
+                }
+            }
+        };
     }
 
     private static int crc(byte[] bytes) {
@@ -445,10 +444,8 @@ public final class FileCache implements Closeable {
         private final Path temporary;
         private final FileChannel file;
         private final OutputStream out;
+        private final FileCacheIndex.Builder index;
         private long position;
-        private long[] hashes = new long[64];
-        private long[] offsets = new long[64];
-        private int count;
 
         /** Opens {@code path.new}, which is replaced when it exists. */
         public Writer(Path path, Key key) throws IOException {
@@ -473,6 +470,7 @@ public final class FileCache implements Closeable {
                             StandardOpenOption.TRUNCATE_EXISTING,
                             StandardOpenOption.WRITE);
             this.out = new BufferedOutputStream(Channels.newOutputStream(file), 1 << 16);
+            this.index = new FileCacheIndex.Builder(path.toAbsolutePath().resolveSibling(""));
         }
 
         /**
@@ -494,7 +492,8 @@ public final class FileCache implements Closeable {
             long length = 8L + folder.length;
             for (Known known : files) {
                 length += FILE_BYTES + known.name().length + 16L * known.holes().size();
-                length += (CHUNK_BYTES + 4L) * known.content().size();
+                int chunks = known.content().size();
+                length += chunks > ChunkList.FEW ? LIST_BYTES : ChunkList.RECORD_BYTES * chunks;
             }
             if (length > USUAL_BLOCK_BYTES && files.size() > 1) {
                 block(folder, files.subList(0, files.size() / 2));
@@ -502,25 +501,22 @@ public final class FileCache implements Closeable {
                 return;
             }
             if (length > MAX_BLOCK_BYTES || !hasRoom(length)) {
-                return; // a single file of a million chunks: read it again next time
+                return; // its files are read again next time
             }
             ByteBuffer data = ByteBuffer.allocate((int) length);
             data.putInt(folder.length).put(folder).putInt(files.size());
-            files.forEach(known -> put(known, data));
+            for (Known known : files) {
+                put(known, data);
+            }
             byte[] payload = data.array();
             synchronized (this) {
-                if (count == hashes.length) {
-                    hashes = Arrays.copyOf(hashes, count * 2);
-                    offsets = Arrays.copyOf(offsets, count * 2);
-                }
-                hashes[count] = hash(folder);
-                offsets[count++] = position;
+                index.add(hash(folder), position);
                 write(ByteBuffer.allocate(8).putInt(payload.length).putInt(crc(payload)).array());
                 write(payload);
             }
         }
 
-        private static void put(Known known, ByteBuffer data) {
+        private void put(Known known, ByteBuffer data) throws IOException {
             data.putShort((short) known.name().length).put(known.name());
             data.putLong(known.size()).putLong(known.mtimeNanos()).putLong(known.ctimeNanos());
             data.putLong(known.inode()).putLong(known.digest());
@@ -531,10 +527,24 @@ public final class FileCache implements Closeable {
                 data.putLong(hole.offset()).putLong(hole.length());
             }
             data.putInt(known.content().size());
-            for (KnownChunk chunk : known.content()) {
-                data.put(chunk.reference().id().bytes()).put(chunk.reference().key());
-                data.put(chunk.fingerprint().array()).putInt(chunk.reference().length());
+            if (known.content().size() > ChunkList.FEW) {
+                list(known.content(), data);
+            } else {
+                known.content().forEach(chunk -> ChunkList.encode(chunk, data));
             }
+        }
+
+        /** Writes a list, and puts its offset and checksum into a block. */
+        private synchronized void list(List<KnownChunk> chunks, ByteBuffer block)
+                throws IOException {
+            block.putLong(position);
+            CRC32C crc = new CRC32C();
+            ByteBuffer record = ByteBuffer.allocate(ChunkList.RECORD_BYTES);
+            for (KnownChunk chunk : chunks) {
+                crc.update(ChunkList.encode(chunk, record.clear()).array());
+                write(record.array());
+            }
+            block.putInt((int) crc.getValue());
         }
 
         private void write(byte[] bytes) throws IOException {
@@ -542,14 +552,21 @@ public final class FileCache implements Closeable {
             position += bytes.length;
         }
 
+        /** How many blocks it has so far. */
+        public synchronized int blocks() {
+            return index.count();
+        }
+
         /**
          * Writes what there is so far into a cache of its own, durably, and goes on.
          *
          * @param to replaced when it exists
          * @param piece the part piece that keeps it
+         * @param blocks how many it had when the part piece was begun; later ones are not found in the copy
          * @param unfinished files of folders that are not whole yet, by path
          */
-        public synchronized void copy(Path to, ChunkId piece, Map<Name, List<Known>> unfinished)
+        public synchronized void copy(
+                Path to, ChunkId piece, int blocks, Map<Name, List<Known>> unfinished)
                 throws IOException {
             out.flush();
             try (Writer copy = new Writer(to)) {
@@ -559,9 +576,7 @@ public final class FileCache implements Closeable {
                     }
                 }
                 copy.position = position;
-                copy.hashes = hashes.clone();
-                copy.offsets = offsets.clone();
-                copy.count = count;
+                copy.index.addFirst(index, blocks);
                 for (Map.Entry<Name, List<Known>> folder : unfinished.entrySet()) {
                     copy.folder(folder.getKey().bytes(), folder.getValue());
                 }
@@ -575,21 +590,11 @@ public final class FileCache implements Closeable {
          * @param piece id of the PIECE frame, which is committed
          */
         public synchronized void commit(ChunkId piece) throws IOException {
-            Integer[] order = new Integer[count];
-            Arrays.setAll(order, i -> i);
-            Arrays.sort(order, (a, b) -> Long.compare(hashes[a], hashes[b]));
-            ByteBuffer index = ByteBuffer.allocate(4 + 16 * count);
-            index.putInt(count);
-            for (int i : order) {
-                index.putLong(hashes[i]).putLong(offsets[i]);
-            }
-            long indexOffset = position;
-            write(index.array());
-            write(
-                    ByteBuffer.allocate(4 + END_BYTES)
-                            .putInt(crc(index.array()))
+            index.writeTo(out);
+            out.write(
+                    ByteBuffer.allocate(END_BYTES)
                             .put(piece.bytes())
-                            .putLong(indexOffset)
+                            .putLong(position)
                             .putLong(MAGIC)
                             .array());
             out.flush();
@@ -602,6 +607,7 @@ public final class FileCache implements Closeable {
         /** Drops what was written, unless it was committed. */
         @Override
         public void close() {
+            index.close();
             try {
                 file.close();
                 Files.deleteIfExists(temporary);

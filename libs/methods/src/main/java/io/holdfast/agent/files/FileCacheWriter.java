@@ -4,21 +4,29 @@ import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.chunk.ChunkId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the {@link FileCache} for the next backup, folder by folder, and a copy of it for each part piece.
- * Thread-safe.
+ * Writes the {@link FileCache} for the next backup, folder by folder, and a copy of it for each part piece. A copy that names
+ * a chunk which its part piece lacks costs the next backup a second pass, so a folder is written only once it is sent. Thread-safe.
  */
 final class FileCacheWriter implements PartPieces.Notes {
     private final FileCache.Writer cache;
     private final Path partFile;
     private final Set<FolderInProgress> unfinished = ConcurrentHashMap.newKeySet();
+
+    /** In the order in which their nodes are sent. Guarded by this. */
+    private final Queue<Finished> waiting = new ArrayDeque<>();
+
+    private record Finished(FolderInProgress folder, ChunkId node) {}
 
     /** @param partFile where the cache of a part piece belongs */
     FileCacheWriter(FileCache.Writer cache, Path partFile) {
@@ -30,15 +38,43 @@ final class FileCacheWriter implements PartPieces.Notes {
         unfinished.add(folder);
     }
 
-    void finished(FolderInProgress folder, List<FileCache.Known> known) throws IOException {
-        unfinished.remove(folder);
+    /** A folder has got its node. */
+    void finished(FolderInProgress folder, ChunkId node, Predicate<ChunkId> unsent)
+            throws IOException {
+        if (unsent.test(node)) {
+            synchronized (this) {
+                waiting.add(new Finished(folder, node));
+            }
+        } else {
+            write(folder);
+        }
+        writeSent(unsent);
+    }
+
+    /** Writes the folders whose nodes are sent by now. */
+    void writeSent(Predicate<ChunkId> unsent) throws IOException {
+        for (FolderInProgress next = nextSent(unsent); next != null; next = nextSent(unsent)) {
+            write(next);
+        }
+    }
+
+    private synchronized @Nullable FolderInProgress nextSent(Predicate<ChunkId> unsent) {
+        return waiting.isEmpty() || unsent.test(waiting.element().node())
+                ? null
+                : waiting.remove().folder();
+    }
+
+    private void write(FolderInProgress folder) throws IOException {
+        List<FileCache.Known> known = folder.knownSoFar();
         if (!known.isEmpty()) {
             cache.folder(folder.cachePath(), known);
         }
+        unfinished.remove(folder);
     }
 
     @Override
     public PartPieces.Note take(Predicate<ChunkId> unsent) {
+        int blocks = cache.blocks();
         Map<FileCache.Name, List<FileCache.Known>> known = new HashMap<>();
         for (FolderInProgress folder : unfinished) {
             List<FileCache.Known> inFolder = folder.knownSoFar();
@@ -49,6 +85,6 @@ final class FileCacheWriter implements PartPieces.Notes {
                 known.put(new FileCache.Name(path), inFolder);
             }
         }
-        return part -> cache.copy(partFile, part, known);
+        return part -> cache.copy(partFile, part, blocks, known);
     }
 }

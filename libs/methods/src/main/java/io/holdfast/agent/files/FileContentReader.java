@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +39,7 @@ final class FileContentReader {
     private final JobMonitor monitor;
     private final InstantSource clock;
     private final BackupJob.Hook hook;
+    private final FileScanner scanner;
     private final FolderHandles folders;
     private final PieceWriter.Lane lane;
     private final PartPieces parts;
@@ -48,12 +48,17 @@ final class FileContentReader {
             new byte[SmallFileBundler.MOST_FILES * SmallFileBundler.FILE_BYTES];
 
     FileContentReader(
-            BackupJob.Pass pass, FolderHandles folders, PieceWriter.Lane lane, PartPieces parts) {
+            BackupJob.Pass pass,
+            FileScanner scanner,
+            FolderHandles folders,
+            PieceWriter.Lane lane,
+            PartPieces parts) {
         this.source = pass.source();
         this.lacking = pass.lacking();
         this.monitor = pass.monitor();
         this.clock = pass.clock();
         this.hook = pass.hook();
+        this.scanner = scanner;
         this.folders = folders;
         this.lane = lane;
         this.parts = parts;
@@ -64,7 +69,7 @@ final class FileContentReader {
     Optional<FileReadResult> read(
             FolderInProgress folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
             throws IOException {
-        return read(folder, name, relative, FileCache.byFingerprint(known, lacking), false);
+        return read(folder, name, relative, EarlierChunks.of(known, lacking), false);
     }
 
     /** Reads the files of a {@link SmallFileBundler} into one chunk; one that is not tiny any more gets its own. */
@@ -73,9 +78,12 @@ final class FileContentReader {
         Map<ByteBuffer, Reference> had = new HashMap<>();
         int total = 0;
         for (FileToRead file : files) {
-            had.putAll(FileCache.byFingerprint(file.before(), lacking));
+            FileCache.Known before = file.before();
+            if (before != null && before.content().size() == 1) {
+                had.putAll(FileCache.byFingerprint(before, lacking));
+            }
             Optional<FileReadResult> content =
-                    read(file.folder(), file.name(), file.path(), had, true);
+                    read(file.folder(), file.name(), file.path(), had::get, true);
             read.add(content);
             int size = content.map(FileContentReader::waitingBytes).orElse(0);
             System.arraycopy(small, 0, bundle, total, size);
@@ -109,7 +117,7 @@ final class FileContentReader {
             FolderInProgress folder,
             byte[] name,
             byte[] relative,
-            Map<ByteBuffer, Reference> had,
+            PieceWriter.Earlier had,
             boolean bundled)
             throws IOException {
         Path path = PathBytes.child(source, relative);
@@ -119,7 +127,7 @@ final class FileContentReader {
                 hook.beforeRead(path);
                 try (OpenFile file = open(folder, name)) {
                     FileScanner.Stat before = file.stat();
-                    List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>(1));
+                    List<KnownChunk> chunks = lane.newList();
                     if (before.size() > small.length) {
                         parts.reading(chunks);
                     }
@@ -165,7 +173,7 @@ final class FileContentReader {
         long start = System.nanoTime();
         while (true) {
             try {
-                return OpenFile.open(FileScanner.open(folders, folder.path()), name);
+                return scanner.openFile(FileScanner.open(folders, folder.path()), name);
             } catch (Posix.Failure e) {
                 if (e.errno() != Posix.EAGAIN
                         || System.nanoTime() - start > LEASE_BREAK.toNanos()) {
@@ -190,11 +198,12 @@ final class FileContentReader {
     private OpenFile.Data content(
             OpenFile file,
             byte[] path,
-            Map<ByteBuffer, Reference> before,
+            PieceWriter.Earlier before,
             List<KnownChunk> chunks,
             boolean bundled)
             throws IOException {
         OpenFile.Data in = file.data();
+        lane.requireSize(in.expected());
         boolean inspects = monitor.encryptedPaths().isEnabled();
         if (inspects || file.stat().size() < small.length || in.expected() < small.length) {
             int size = in.readNBytes(small, 0, small.length);

@@ -2,7 +2,6 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.chunk.ManifestEntry;
-import io.holdfast.chunk.Reference;
 import java.util.List;
 
 /**
@@ -58,12 +57,5 @@ record FileReadResult(
                 holes,
                 chunks,
                 place);
-    }
-
-    /** Of its chunks. Most files have one, for which a stream costs more than the look at the file. */
-    List<Reference> references() {
-        return chunks.size() == 1
-                ? List.of(chunks.get(0).reference())
-                : chunks.stream().map(KnownChunk::reference).toList();
     }
 }

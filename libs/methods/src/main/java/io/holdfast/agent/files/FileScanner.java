@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Sockets are skipped.
  * </ul>
  */
-public final class FileScanner {
+public class FileScanner {
     static final String ACCESS_ACL = "system.posix_acl_access";
     static final String DEFAULT_ACL = "system.posix_acl_default";
 
@@ -275,22 +275,15 @@ public final class FileScanner {
         }
     }
 
-    /** Sorts names as unsigned bytes, and leaves each once: a folder lists twice what is made anew meanwhile. */
-    static List<byte[]> sorted(List<byte[]> names) {
-        names.sort(Arrays::compareUnsigned);
-        int kept = 0;
-        for (int i = 0; i < names.size(); i++) {
-            if (kept == 0 || !Arrays.equals(names.get(i), names.get(kept - 1))) {
-                names.set(kept++, names.get(i));
-            }
-        }
-        return names.subList(0, kept);
+    /** Opens a file in an open folder. */
+    OpenFile openFile(int folder, byte[] name) throws IOException {
+        return OpenFile.open(folder, name);
     }
 
-    /** The names in an open folder, {@link #sorted}. */
-    List<byte[]> list(int folder, byte[] path, Predicate<byte[]> fits) throws IOException {
+    /** Gives the names in an open folder to {@code goesOn}, as {@link Posix#eachName} does. */
+    void list(int folder, byte[] path, Predicate<byte[]> goesOn) throws IOException {
         try {
-            return sorted(Posix.list(folder, path, fits));
+            Posix.eachName(folder, path, goesOn);
         } catch (Posix.Failure e) {
             throw asOfTheJdk(e, path);
         }

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
 import java.util.Map;
@@ -46,9 +47,10 @@ final class FolderHeapBudget {
         return bytes;
     }
 
-    /** The same of a file's content. */
+    /** The same of a file's content. A long list of chunks is not in memory. */
     static long ofContent(int chunks, int holes) {
-        return (long) CHUNK_BYTES * Math.max(0, chunks - 1) + (long) HOLE_BYTES * holes;
+        int further = chunks > ChunkList.FEW ? 0 : Math.max(0, chunks - 1);
+        return (long) CHUNK_BYTES * further + (long) HOLE_BYTES * holes;
     }
 
     /** Comes before a folder's first entry. */

@@ -34,9 +34,6 @@ final class FolderInProgress implements PartPieces.Unfinished {
     /** Its manifest nodes in the last backup, where the storage has them all. */
     FileCache.@Nullable Known nodesBefore;
 
-    /** The memory that its names take, and its entries if they are plain. */
-    long bytes;
-
     // What it holds in all, and those above it when it began; for FolderHeapBudget alone.
     long held;
     long heldAbove;
@@ -44,15 +41,15 @@ final class FolderInProgress implements PartPieces.Unfinished {
     /** Of the several sources, the one that the folder is in; -1 above them. */
     final int source;
 
-    /** The names of a slice; empty for a folder. */
-    final List<byte[]> slice;
+    /** Null for a folder. */
+    final LargeFolderSlicer.@Nullable Slice slice;
 
     /** Of a folder that was cut: its slices that are written. Each has an entry, too, which a part piece keeps. */
     final List<ManifestWriter.Slice> slices = new ArrayList<>(0);
 
     FolderInProgress(
             @Nullable FolderInProgress parent, TreePath at, FileScanner.Stat stat, int source) {
-        this(parent, at, stat, source, List.of());
+        this(parent, at, stat, source, null);
     }
 
     private FolderInProgress(
@@ -60,7 +57,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
             TreePath at,
             FileScanner.Stat stat,
             int source,
-            List<byte[]> slice) {
+            LargeFolderSlicer.@Nullable Slice slice) {
         this.parent = parent;
         this.at = at;
         this.stat = stat;
@@ -69,7 +66,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
     }
 
     /** A slice with these names, for which this folder waits. */
-    FolderInProgress cut(List<byte[]> names) {
+    FolderInProgress cut(LargeFolderSlicer.Slice names) {
         pending.incrementAndGet();
         return new FolderInProgress(this, at, stat, source, names);
     }
@@ -112,9 +109,9 @@ final class FolderInProgress implements PartPieces.Unfinished {
 
     /** Under which path the {@link FileCache} knows its files. No real path has a zero. */
     byte[] cachePath() {
-        return slice.isEmpty()
+        return slice == null
                 ? path()
-                : PathBytes.join(PathBytes.join(path(), new byte[1]), slice.getFirst());
+                : PathBytes.join(PathBytes.join(path(), new byte[1]), slice.firstName());
     }
 
     @Override

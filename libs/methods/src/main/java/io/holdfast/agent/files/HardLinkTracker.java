@@ -1,32 +1,45 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.ScratchFile;
+import io.holdfast.common.TempFileFolder;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * Tracks the hard-linked files that one backup has met. Each keeps its number to the end, in 27 to 53 bytes. What was read
+ * Tracks the hard-linked files that one backup has met. Each keeps its number to the end, in a table that moves to a file as it grows. What was read
  * of it is kept for the newest only: an older one is read again under its next name. Thread-safe.
  */
 final class HardLinkTracker {
     /** A {@link HardLinkedFile} with the content of a small file. */
     private static final int KEPT_BYTES = 700;
 
+    // The longs of a slot.
+    private static final int NUMBER = 0;
+    private static final int DEVICE = 1;
+    private static final int INODE = 2;
+    private static final int FIELDS = 3;
+
     private final long mostKept;
     private final SequencedMap<Integer, HardLinkedFile> kept = new LinkedHashMap<>();
 
     // A hash table from number to file, with open addressing; 0 is no number.
-    private int[] numbers = new int[64];
-    private long[] devices = new long[64];
-    private long[] inodes = new long[64];
-    private int size;
+    private final TempFileFolder scratchFolder;
+    private MemorySegment table;
+    private long slots = 64;
+    private long size;
     private long moreBytes;
 
     /** Keeps content in a fifth of the heap. */
-    HardLinkTracker() {
-        this(Runtime.getRuntime().maxMemory() / 5 / KEPT_BYTES);
+    HardLinkTracker(Path scratchFolder) {
+        this(scratchFolder, Runtime.getRuntime().maxMemory() / 5 / KEPT_BYTES);
     }
 
-    HardLinkTracker(long mostKept) {
+    HardLinkTracker(Path folder, long mostKept) {
+        this.scratchFolder = new TempFileFolder(folder);
+        this.table = ScratchFile.allocate(scratchFolder, FIELDS * slots);
         this.mostKept = mostKept;
     }
 
@@ -38,14 +51,16 @@ final class HardLinkTracker {
     synchronized HardLinkedFile of(long device, long inode) {
         // From the inode, so that unchanged folders keep their nodes.
         int number = (int) (inode & Integer.MAX_VALUE);
-        int slot = slotOf(number);
+        long slot = slotOf(number);
         while (number == 0
-                || numbers[slot] != 0 && (devices[slot] != device || inodes[slot] != inode)) {
+                || get(table, slot, NUMBER) != 0
+                        && (get(table, slot, DEVICE) != device
+                                || get(table, slot, INODE) != inode)) {
             // Far away: file systems count their inodes alike, so the next number is taken, too.
             number = number * 1_103_515_245 + 12_345 & Integer.MAX_VALUE;
             slot = slotOf(number);
         }
-        boolean met = numbers[slot] != 0;
+        boolean met = get(table, slot, NUMBER) != 0;
         if (!met) {
             put(number, device, inode);
         }
@@ -69,36 +84,36 @@ final class HardLinkTracker {
         }
     }
 
-    private int slotOf(int number) {
-        int mask = numbers.length - 1;
-        int slot = (int) (number * 0x9E3779B97F4A7C15L >>> 32) & mask;
-        while (numbers[slot] != 0 && numbers[slot] != number) {
-            slot = slot + 1 & mask;
+    private long slotOf(long number) {
+        long slot = (number * 0x9E3779B97F4A7C15L) >>> Long.numberOfLeadingZeros(slots - 1);
+        while (get(table, slot, NUMBER) != 0 && get(table, slot, NUMBER) != number) {
+            slot = slot + 1 & slots - 1;
         }
         return slot;
     }
 
-    private void put(int number, long device, long inode) {
-        int slot = slotOf(number);
-        numbers[slot] = number;
-        devices[slot] = device;
-        inodes[slot] = inode;
-        if (++size > numbers.length / 4 * 3) {
+    private static long get(MemorySegment from, long slot, int field) {
+        return from.getAtIndex(ValueLayout.JAVA_LONG, FIELDS * slot + field);
+    }
+
+    private void put(long number, long device, long inode) {
+        long at = FIELDS * slotOf(number);
+        table.setAtIndex(ValueLayout.JAVA_LONG, at + NUMBER, number);
+        table.setAtIndex(ValueLayout.JAVA_LONG, at + DEVICE, device);
+        table.setAtIndex(ValueLayout.JAVA_LONG, at + INODE, inode);
+        if (++size > slots / 4 * 3) {
             grow();
         }
     }
 
     private void grow() {
-        int[] oldNumbers = numbers;
-        long[] oldDevices = devices;
-        long[] oldInodes = inodes;
-        numbers = new int[2 * oldNumbers.length];
-        devices = new long[numbers.length];
-        inodes = new long[numbers.length];
+        MemorySegment old = table;
+        table = ScratchFile.allocate(scratchFolder, 2 * FIELDS * slots);
+        slots *= 2;
         size = 0;
-        for (int i = 0; i < oldNumbers.length; i++) {
-            if (oldNumbers[i] != 0) {
-                put(oldNumbers[i], oldDevices[i], oldInodes[i]);
+        for (long slot = 0; slot < slots / 2; slot++) {
+            if (get(old, slot, NUMBER) != 0) {
+                put(get(old, slot, NUMBER), get(old, slot, DEVICE), get(old, slot, INODE));
             }
         }
     }

@@ -319,21 +319,13 @@ final class Posix {
      * @throws Failure also when they would take half of the memory
      */
     static List<byte[]> list(int folder, byte[] path) throws Failure {
-        return list(folder, path, _ -> true);
-    }
-
-    /** The same; fails with {@code ENOMEM} once a name does not fit. {@code fits} must make no system call. */
-    static List<byte[]> list(int folder, byte[] path, Predicate<byte[]> fits) throws Failure {
         List<byte[]> names = new ArrayList<>();
         long[] room = {Runtime.getRuntime().maxMemory() / 2};
         eachName(
                 folder,
                 path,
                 name -> {
-                    room[0] =
-                            fits.test(name)
-                                    ? room[0] - LargeFolderSlicer.NAME_BYTES - name.length
-                                    : -1;
+                    room[0] -= ExternalSorter.OBJECT_BYTES + name.length;
                     return room[0] >= 0 && names.add(name);
                 });
         if (room[0] < 0) {
@@ -363,7 +355,8 @@ final class Posix {
         return names[0];
     }
 
-    private static void eachName(int folder, byte[] path, Predicate<byte[]> goesOn) throws Failure {
+    /** Gives each name to {@code goesOn} until that is false. It must not call this class. */
+    static void eachName(int folder, byte[] path, Predicate<byte[]> goesOn) throws Failure {
         seek(folder, 0, SEEK_SET, path);
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment entries = memory.content();

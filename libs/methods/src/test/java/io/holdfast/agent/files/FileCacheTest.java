@@ -41,7 +41,7 @@ class FileCacheTest {
 
     private static FileCache.Known known(int seed) {
         List<KnownChunk> content = new ArrayList<>();
-        for (int i = 0; i < seed % 4; i++) {
+        for (int i = 0; i < seed % 7; i++) {
             byte[] bytes = TestTree.random(seed * 10L + i, 32);
             content.add(
                     new KnownChunk(
@@ -95,6 +95,27 @@ class FileCacheTest {
             assertThat(two.same(2000, 2, -2, 9)).isTrue();
             assertThat(two.same(2000, 2, -2, 10)).isFalse();
             assertThat(cache.folder(bytes("many"))).hasSize(10_000);
+        }
+    }
+
+    @Test
+    void eachOfManyFoldersIsFound() throws Exception {
+        Path file = dir.resolve("cache");
+        try (FileCache.Writer writer = new FileCache.Writer(file, key)) {
+            for (int i = 0; i < 1_000; i++) {
+                writer.folder(bytes("folder" + i), List.of(known(i)));
+                writer.folder(bytes("in many blocks"), List.of(known(i)));
+            }
+            writer.commit(PIECE);
+        }
+        try (FileCache cache = FileCache.open(file, key)) {
+            for (int i = 0; i < 1_000; i++) {
+                assertThat(cache.folder(bytes("folder" + i)).values())
+                        .map(FileCache.Known::content)
+                        .containsExactly(known(i).content());
+                assertThat(cache.folder(bytes("other" + i))).isEmpty();
+            }
+            assertThat(cache.folder(bytes("in many blocks"))).hasSize(1_000);
         }
     }
 

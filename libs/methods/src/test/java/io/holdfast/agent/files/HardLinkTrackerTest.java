@@ -2,12 +2,22 @@ package io.holdfast.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class HardLinkTrackerTest {
-    private final HardLinkTracker inodes = new HardLinkTracker(10);
+    @TempDir Path dir;
+    private HardLinkTracker inodes;
+
+    @BeforeEach
+    void begin() {
+        inodes = new HardLinkTracker(dir, 10);
+    }
 
     @Test
     void filesOfTwoFileSystemsWithEqualInodesKeepNumbersOfTheirOwn() {
@@ -16,6 +26,10 @@ class HardLinkTrackerTest {
         assertThat(first.stream().distinct()).hasSameSizeAs(first).allMatch(n -> n > 0);
         assertThat(numbers()).isEqualTo(first);
         assertThat(first.get(77)).isEqualTo(77);
+        assertThat(Path.of("/proc/self/maps"))
+                .as("so many are not in the heap")
+                .content(StandardCharsets.ISO_8859_1)
+                .contains(dir + "/scratch-");
     }
 
     private List<Integer> numbers() {

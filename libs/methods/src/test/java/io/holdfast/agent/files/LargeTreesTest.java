@@ -1,18 +1,29 @@
 package io.holdfast.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
+import io.holdfast.agent.piece.ScratchFile;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.common.TempFileFolder;
+import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,7 +38,7 @@ class LargeTreesTest {
     private Path source;
     private final List<Path> read = new CopyOnWriteArrayList<>();
 
-    /** Memory for the entries of a third of the files. */
+    /** Memory to sort a tenth of the names. */
     private final BackupJob.Hook small =
             new BackupJob.Hook() {
                 @Override
@@ -36,8 +47,8 @@ class LargeTreesTest {
                 }
 
                 @Override
-                public long entryBytes() {
-                    return FILES / 3 * 500;
+                public int sortBytes() {
+                    return FILES / 10 * ExternalSorter.OBJECT_BYTES;
                 }
 
                 @Override
@@ -101,7 +112,27 @@ class LargeTreesTest {
     @Test
     void aFolderWithMoreEntriesThanMemoryIsKeptWhole() throws Exception {
         fillOneFolder();
-        BackupJob.Result backup = jobs.backup(source, true, small);
+        BackupJob.Hook forAThird =
+                new BackupJob.Hook() {
+                    @Override
+                    public void beforeRead(Path path) {}
+
+                    @Override
+                    public long spareBytes(long enough) {
+                        return 70_000;
+                    }
+
+                    @Override
+                    public long measureStep() {
+                        return 5_000;
+                    }
+
+                    @Override
+                    public int folderNames() {
+                        return 128;
+                    }
+                };
+        BackupJob.Result backup = jobs.backup(source, true, forAThird);
         assertThat(jobs.log).isEmpty();
         assertThat(backup.files()).isEqualTo(FILES);
         assertThat(restored(backup.pieceHeader())).isEqualTo(contents(source));
@@ -133,6 +164,121 @@ class LargeTreesTest {
                 .containsOnlyKeys(Path.of(""));
     }
 
+    /** A second pass would read again all that the first one has read. */
+    @Test
+    void anInterruptedHugeFolderIsResumedInOnePass() throws Exception {
+        fillOneFolder();
+        jobs.storage.beforePut =
+                () -> {
+                    if (jobs.storage.puts == 20) {
+                        jobs.monitor.cancel();
+                    }
+                };
+        assertThatThrownBy(() -> jobs.backup(source, true, small))
+                .isInstanceOf(CancellationException.class);
+        jobs.storage.commits = 0;
+        BackupJob.Result resumed = jobs.backup(source, true, small);
+        assertThat(jobs.storage.commits).isOne();
+        assertThat(resumed.unchanged()).isPositive();
+        assertThat(restored(resumed.pieceHeader())).isEqualTo(contents(source));
+    }
+
+    /** Other slices would give other nodes, which would not deduplicate against earlier backups. */
+    @Test
+    void namesSortedInFilesAreCutLikeNamesInMemory() {
+        for (int seed = 0; seed < 18; seed++) {
+            Random random = new Random(seed);
+            int most = 8 << random.nextInt(6);
+            TreeSet<byte[]> inMemory = new TreeSet<>(Arrays::compareUnsigned);
+            try (ExternalSorter sorter = new ExternalSorter(dir, 1 << 8 + random.nextInt(12));
+                    ScratchFile file = new ScratchFile(new TempFileFolder(dir))) {
+                for (int i = 0; i < 3 << Math.min(seed, 13); i++) {
+                    byte[] name = new byte[1 + random.nextInt(random.nextBoolean() ? 2 : 255)];
+                    random.nextBytes(name);
+                    inMemory.add(name);
+                    sorter.add(name);
+                }
+                assertThat(LargeFolderSlicer.of(sorter.sorted(), most, file))
+                        .map(slice -> text(Lists.newArrayList(slice.names())))
+                        .as("seed %d", seed)
+                        .isEqualTo(slicesOfRelease02(List.copyOf(inMemory), most));
+            }
+        }
+    }
+
+    private static List<List<String>> slicesOfRelease02(List<byte[]> names, int most) {
+        List<List<String>> slices = new ArrayList<>();
+        int from = 0;
+        for (int i = 1; i <= names.size(); i++) {
+            if (i == names.size()
+                    || i - from == most
+                    || ((ManifestWriter.hash(names.get(i)) >>> 32) & (most / 8 - 1)) == 0) {
+                slices.add(text(names.subList(from, i)));
+                from = i;
+            }
+        }
+        return slices;
+    }
+
+    private static List<String> text(List<byte[]> names) {
+        return names.stream().map(name -> new String(name, StandardCharsets.ISO_8859_1)).toList();
+    }
+
+    @Test
+    void namesThatAllEndASliceMakeABoundedNumberOfThem() {
+        try (ScratchFile file = new ScratchFile(new TempFileFolder(dir))) {
+            var names =
+                    IntStream.range(0, LargeFolderSlicer.MOST_SHORT_SLICES + 800)
+                            .mapToObj(i -> RestoreFolderManager.utf8("" + (1_000_000 + i)));
+            assertThat(LargeFolderSlicer.of(names.iterator(), 8, file))
+                    .hasSize(LargeFolderSlicer.MOST_SHORT_SLICES + 100);
+        }
+    }
+
+    @Test
+    void aFolderAboveTheLimitIsRefusedBeforeAFileOfItIsRead() throws Exception {
+        Path huge = Files.createDirectory(source.resolve("huge"));
+        for (int i = 0; i < 6; i++) {
+            Files.writeString(huge.resolve("f" + i), "content");
+        }
+        Path other = Files.writeString(source.resolve("other"), "content");
+        BackupJob.Hook five =
+                new BackupJob.Hook() {
+                    @Override
+                    public void beforeRead(Path path) {
+                        read.add(path);
+                    }
+
+                    @Override
+                    public int mostNames() {
+                        return 5;
+                    }
+                };
+        assertThat(jobs.backup(source, true, five).leftOut()).isOne();
+        assertThat(jobs.log).singleElement().asString().contains("huge: ", "more than 5 names");
+        assertThat(read).containsExactly(other);
+
+        Files.delete(huge.resolve("f0"));
+        assertThat(jobs.backup(source, true, five).files()).isEqualTo(6);
+    }
+
+    @Test
+    void moreSubfoldersThanAreMadeAtOnceAreAllFilled() throws Exception {
+        int folders = RestoreJob.SUBFOLDERS_AT_ONCE + 100;
+        for (int i = 0; i < folders; i++) {
+            Path folder = Files.createDirectory(source.resolve("d" + i));
+            if (i % 10 == 0) {
+                Files.writeString(folder.resolve("f"), "content " + i);
+            }
+        }
+        BackupJob.Result backup = jobs.backup(source, true, BackupJob.Hook.NONE);
+        assertThat(
+                        jobs.preview(backup.pieceHeader(), dir.resolve("no"), Overwrite.REFUSE)
+                                .created())
+                .isEqualTo(backup.files());
+        assertThat(restored(backup.pieceHeader())).isEqualTo(contents(source));
+    }
+
     /** Else one name could end a slice and begin the next, and nobody could read the folder beyond it. */
     @Test
     void aNameThatIsListedTwiceCountsOnce() {
@@ -140,9 +286,15 @@ class LargeTreesTest {
                 Stream.of("b", "\u00e4", "a", "b", "a", "b")
                         .map(RestoreFolderManager::utf8)
                         .toList();
-        assertThat(FileScanner.sorted(new ArrayList<>(listed)))
-                .map(name -> new String(name, StandardCharsets.UTF_8))
-                .containsExactly("a", "b", "\u00e4");
+        for (int memory : new int[] {1, 60, 1000}) {
+            try (ExternalSorter sorter = new ExternalSorter(dir, memory)) {
+                listed.forEach(sorter::add);
+                assertThat(sorter.sorted())
+                        .toIterable()
+                        .map(name -> new String(name, StandardCharsets.UTF_8))
+                        .containsExactly("a", "b", "\u00e4");
+            }
+        }
     }
 
     @Test

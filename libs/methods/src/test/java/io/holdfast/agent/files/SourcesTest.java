@@ -115,17 +115,7 @@ class SourcesTest {
         for (int i = 0; i < 100; i++) {
             Files.createFile(source.resolve("etc/f" + i));
         }
-        BackupJob.Hook little =
-                new BackupJob.Hook() {
-                    @Override
-                    public void beforeRead(Path path) {}
-
-                    @Override
-                    public long entryBytes() {
-                        return 30_000;
-                    }
-                };
-        BackupJob.Result backup = jobs.backup(source, false, little);
+        BackupJob.Result backup = jobs.backup(source, false, withSpare(13_000));
         assertThat(backup.warnings()).isEqualTo(1);
         assertThat(jobs.log)
                 .anyMatch(line -> line.startsWith("WARNING etc: ") && line.contains("skipped"));
@@ -159,8 +149,8 @@ class SourcesTest {
             public void beforeRead(Path path) {}
 
             @Override
-            public long entryBytes() {
-                return 250_000;
+            public long measureStep() {
+                return 5_000;
             }
 
             @Override

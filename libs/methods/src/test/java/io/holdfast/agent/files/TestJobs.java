@@ -31,6 +31,7 @@ final class TestJobs {
     UUID piece = UUID.randomUUID();
     InstantSource clock = AHEAD;
     long epoch = 0x101;
+    Chunking chunking = Chunking.DEFAULT;
     List<String> sources = List.of();
     List<String> mounted = List.of();
     FileScanner.Rules rules = FileScanner.Rules.of(List.of());
@@ -80,7 +81,7 @@ final class TestJobs {
                                 record,
                                 source.toString().getBytes(StandardCharsets.UTF_8),
                                 incremental,
-                                Chunking.DEFAULT,
+                                chunking,
                                 sources,
                                 rules,
                                 mounted,

@@ -8,22 +8,21 @@ import io.holdfast.chunk.Timestamp;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 
 /** A source without a file system: one stream of unknown length, as a database gives it. */
 public record StreamSource(InputStream in) implements PieceWriter.Source {
     @Override
     public PieceWriter.Contents readInto(PieceWriter writer) throws IOException {
-        List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>());
+        PieceWriter.Lane lane = writer.newLane();
+        ChunkList chunks = lane.newList();
         writer.parts().reading(chunks);
-        long bytes = writer.newLane().stream(in, Map.of(), chunks);
+        long bytes = lane.stream(in, PieceWriter.Earlier.NONE, chunks);
         FileAttributes attributes =
                 new FileAttributes(
                         0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
-        List<Reference> content = chunks.stream().map(KnownChunk::reference).toList();
+        List<Reference> content = ChunkList.references(chunks);
         return new PieceWriter.Contents(
                 ManifestEntry.file(new byte[0], attributes, bytes, 0, content), bytes, 1);
     }

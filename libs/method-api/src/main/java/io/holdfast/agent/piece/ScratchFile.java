@@ -1,0 +1,145 @@
+package io.holdfast.agent.piece;
+
+import io.holdfast.common.ErrorText;
+import io.holdfast.common.TempFileFolder;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.channels.FileChannel;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bytes that a job appends and reads back. The last megabyte is in memory, so a small job makes no file.
+ *
+ * <p>Failures are unchecked, like those of the storage: see {@link PieceWriter.Lane}. Thread-safe.
+ */
+public final class ScratchFile implements ChunkList.Records, AutoCloseable {
+    private static final int MEMORY_BYTES = 1 << 20;
+
+    private final TempFileFolder folder;
+    private byte[] tail = {};
+    private int tailBytes;
+    private long fileBytes;
+    private boolean closed;
+
+    /** Not a channel, which the interruption of one thread would close for all. */
+    private @Nullable RandomAccessFile file;
+
+    /** An empty one, whose file will be in this folder. */
+    public ScratchFile(TempFileFolder folder) {
+        this.folder = folder;
+    }
+
+    /** Zeroed memory: of the heap if it is little, else a mapped file that lasts until the segment is collected. */
+    public static MemorySegment allocate(TempFileFolder folder, long longs) {
+        long bytes = Long.BYTES * longs;
+        if (bytes <= 4 * MEMORY_BYTES) {
+            return MemorySegment.ofArray(new long[(int) longs]);
+        }
+        try (ScratchFile scratch = new ScratchFile(folder)) {
+            // Written, so that a full disk shows here and not at an access.
+            byte[] zeros = new byte[MEMORY_BYTES];
+            while (scratch.size() < bytes) {
+                scratch.append(zeros);
+            }
+            scratch.writeTail();
+            return scratch.map(bytes);
+        }
+    }
+
+    private MemorySegment map(long bytes) {
+        try {
+            return Objects.requireNonNull(file)
+                    .getChannel()
+                    .map(FileChannel.MapMode.READ_WRITE, 0, bytes, Arena.ofAuto());
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    /** How many bytes were appended. */
+    public synchronized long size() {
+        return fileBytes + tailBytes;
+    }
+
+    /** How much heap it takes now, in bytes. */
+    public synchronized int memory() {
+        return tail.length;
+    }
+
+    /** Appends these bytes. */
+    public synchronized void append(byte[] bytes) {
+        requireOpen();
+        if (tailBytes + bytes.length > MEMORY_BYTES) {
+            writeTail();
+        }
+        if (tailBytes + bytes.length > tail.length) {
+            int doubled = Math.min(MEMORY_BYTES, 2 * tail.length);
+            tail = Arrays.copyOf(tail, Math.max(doubled, tailBytes + bytes.length));
+        }
+        System.arraycopy(bytes, 0, tail, tailBytes, bytes.length);
+        tailBytes += bytes.length;
+    }
+
+    private void writeTail() {
+        try {
+            if (file == null) {
+                file = folder.newFile();
+            }
+            file.seek(fileBytes);
+            file.write(tail, 0, tailBytes);
+        } catch (IOException e) {
+            throw failed(e);
+        }
+        fileBytes += tailBytes;
+        tailBytes = 0;
+    }
+
+    @Override
+    public synchronized void read(long position, byte[] into, int length) {
+        requireOpen();
+        Objects.checkFromToIndex(position, position + length, size());
+        int fromFile = Math.clamp(fileBytes - position, 0, length);
+        if (fromFile > 0) {
+            try {
+                Objects.requireNonNull(file).seek(position);
+                file.readFully(into, 0, fromFile);
+            } catch (IOException e) {
+                throw failed(e);
+            }
+        }
+        if (fromFile < length) {
+            int from = (int) (position + fromFile - fileBytes);
+            System.arraycopy(tail, from, into, fromFile, length - fromFile);
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new IllegalStateException("The scratch file is closed");
+        }
+    }
+
+    private ChunkUploader.Failed failed(IOException e) {
+        return new ChunkUploader.Failed(
+                new JobFailed(
+                        "A temporary file in %s cannot be used (%s); nothing was backed up. Large files and folders need space there: free some, then run the job again"
+                                .formatted(folder, ErrorText.of(e))));
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        tail = new byte[0];
+        try {
+            if (file != null) {
+                file.close();
+            }
+        } catch (IOException e) {
+            // Nothing in it is needed any more.
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.ChunkList;
+import io.holdfast.agent.piece.KnownChunk;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Reference;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the chunks that a changed file had, by fingerprint. Of a long list it holds evenly spaced samples, and the chunks that follow
+ * the last one found. Where data has moved far, the chunks before the next sample are missed: they are sealed again, and the storage
+ * answers that it has them. Takes at most 6 MB. Not thread-safe.
+ */
+final class EarlierChunks implements PieceWriter.Earlier {
+    private static final int SAMPLES = 1 << 14;
+    private static final int WINDOW = 1 << 11;
+
+    private record Found(int index, Reference reference) {}
+
+    private final List<KnownChunk> chunks;
+    private final Set<ChunkId> lacking;
+    private final int step;
+    private final Map<ByteBuffer, Found> samples = new HashMap<>();
+    private final Map<ByteBuffer, Found> window = new HashMap<>();
+    private int windowStart;
+
+    private EarlierChunks(List<KnownChunk> chunks, Set<ChunkId> lacking) {
+        this.chunks = chunks;
+        this.lacking = lacking;
+        this.step = Math.max(1, Math.ceilDiv(chunks.size(), SAMPLES));
+        int index = 0;
+        for (KnownChunk chunk : chunks) {
+            if (index % step == 0) {
+                samples.putIfAbsent(chunk.fingerprint(), new Found(index, chunk.reference()));
+            }
+            index++;
+        }
+        if (step > 1) {
+            moveWindow(0);
+        }
+    }
+
+    /** @param lacking chunks that the storage has lost; they are not found */
+    static PieceWriter.Earlier of(FileCache.@Nullable Known before, Set<ChunkId> lacking) {
+        return before == null
+                ? PieceWriter.Earlier.NONE
+                : new EarlierChunks(before.content(), lacking);
+    }
+
+    @Override
+    public @Nullable Reference find(ByteBuffer fingerprint) {
+        Found found = window.get(fingerprint);
+        if (found == null) {
+            found = samples.get(fingerprint);
+        }
+        if (found == null) {
+            return null;
+        }
+        int ahead = found.index() - windowStart;
+        if (step > 1 && (ahead < 0 || ahead >= WINDOW / 2)) {
+            moveWindow(found.index());
+        }
+        return lacking.contains(found.reference().id()) ? null : found.reference();
+    }
+
+    private void moveWindow(int start) {
+        window.clear();
+        windowStart = start;
+        Iterator<KnownChunk> each =
+                chunks instanceof ChunkList list ? list.from(start) : chunks.listIterator(start);
+        for (int i = 0; i < WINDOW && each.hasNext(); i++) {
+            KnownChunk chunk = each.next();
+            // The first of equal chunks: a run of zeros must not pull the window ahead.
+            window.putIfAbsent(chunk.fingerprint(), new Found(start + i, chunk.reference()));
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.holdfast.agent.files;
+
+import com.google.common.collect.AbstractIterator;
+import com.google.common.collect.Iterators;
+import io.holdfast.agent.piece.ScratchFile;
+import io.holdfast.common.TempFileFolder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Sorts more byte strings than memory holds: sorted runs go to a {@link ScratchFile}, and are merged. Not thread-safe. */
+final class ExternalSorter implements AutoCloseable {
+    /** What a string in a list takes in memory beside its bytes. */
+    static final int OBJECT_BYTES = 28;
+
+    /** The memory of a run, and of the buffers that merge the runs. */
+    static final int MEMORY_BYTES = 8 << 20;
+
+    private final ScratchFile scratch;
+    private final int memoryBytes;
+    private final List<StoredStrings> runs = new ArrayList<>(0);
+    private List<byte[]> run = new ArrayList<>();
+    private long runBytes;
+
+    ExternalSorter(Path scratchFolder, int memoryBytes) {
+        this.scratch = new ScratchFile(new TempFileFolder(scratchFolder));
+        this.memoryBytes = memoryBytes;
+    }
+
+    /** @param string of at most 65,535 bytes */
+    void add(byte[] string) {
+        run.add(string);
+        runBytes += OBJECT_BYTES + string.length;
+        if (runBytes >= memoryBytes) {
+            endRun();
+        }
+    }
+
+    private void endRun() {
+        run.sort(Arrays::compareUnsigned);
+        runs.add(StoredStrings.append(scratch, run));
+        run = new ArrayList<>();
+        runBytes = 0;
+    }
+
+    /** All that were added, sorted as unsigned bytes, and each once: a folder lists twice what is made anew meanwhile. */
+    Iterator<byte[]> sorted() {
+        if (runs.isEmpty()) {
+            run.sort(Arrays::compareUnsigned);
+            return distinct(run.iterator());
+        }
+        endRun();
+        int bufferBytes = memoryBytes / runs.size();
+        return distinct(
+                Iterators.mergeSorted(
+                        runs.stream().map(stored -> stored.iterator(bufferBytes)).toList(),
+                        Arrays::compareUnsigned));
+    }
+
+    private static Iterator<byte[]> distinct(Iterator<byte[]> sorted) {
+        return new AbstractIterator<>() {
+            private byte @Nullable [] last;
+
+            @Override
+            protected byte @Nullable [] computeNext() {
+                while (sorted.hasNext()) {
+                    byte[] next = sorted.next();
+                    if (!Arrays.equals(next, last)) {
+                        last = next;
+                        return next;
+                    }
+                }
+                return endOfData();
+            }
+        };
+    }
+
+    @Override
+    public void close() {
+        scratch.close();
+    }
+}
