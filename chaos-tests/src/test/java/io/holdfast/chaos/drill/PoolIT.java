@@ -6,13 +6,16 @@ import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** A single store becomes a pool, loses a member, goes through a disaster and comes home; every backup is restored byte for byte. */
@@ -66,6 +69,16 @@ class PoolIT {
                 .sum();
     }
 
+    /** Waits until exactly these hosts are in their pools' grids. */
+    private static void awaitGrid(SmallCluster c, String... hosts) throws Exception {
+        c.awaitStatus(s ->
+                s.stores().stream()
+                        .filter(store -> Boolean.TRUE.equals(store.inGrid()))
+                        .map(store -> Endpoint.parse(store.endpoint()).host())
+                        .collect(Collectors.toSet())
+                        .equals(Set.of(hosts)));
+    }
+
     private record Backup(UUID piece, TreeDigest tree) {}
 
     private static Backup backup(SmallCluster c, int seed) throws Exception {
@@ -107,6 +120,8 @@ class PoolIT {
                     .contains("steady", "l4", "l5");
             c.awaitStatus(s ->
                     bytes(s, c.local(44)) < before * 8 / 10 && bytes(s, c.local(48)) > before / 20);
+            awaitGrid(c, c.local(44), c.local(48), c.local(49));
+            assertThat(c.says(0, "storage", "pool", "--json")).contains("\"inGrid\"", "\"tasks\"");
             Backup pooled = backup(c, 2);
             awaitProtected(c);
             restores(c, "pool", alone, pooled);
@@ -123,6 +138,7 @@ class PoolIT {
             c.processes.kill(List.of("l5"));
             Backup without = backup(c, 3);
             restores(c, "without", pooled, without);
+            awaitGrid(c, c.local(44), c.local(48));
             new Runbook(
                             "lost-member.md",
                             new HashMap<>(Map.of("86400", "300")),
@@ -130,6 +146,7 @@ class PoolIT {
                     .follow();
             add(c, "d4", "dr", c.dr(8));
             members(c, "l1,l4,d1,d4");
+            awaitGrid(c, c.local(44), c.local(48), c.dr(4), c.dr(8));
             Backup both = backup(c, 4);
             awaitProtected(c);
             c.says(0, "verify");
@@ -161,6 +178,7 @@ class PoolIT {
 
             // The storage that gave the pool its address leaves it.
             members(c, "l4");
+            awaitGrid(c, c.dr(4), c.dr(8));
             c.processes.kill(List.of("d1", "d4"));
             restores(c, "home", alone, atDr, backup(c, 6));
         }

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "pool",
         description = {
-            "Show the pools of storages: their members, each one's share, and whether chunks are moving.",
+            "Show the pools of storages: their members, each one's share, who is in the grid, and which tasks run.",
             "To make or change one: holdfast device set NAME --storages l1,l2,l4",
             "For a member that is away, it says when the others rebuild its share, or why they cannot. To set the time: holdfast device set NAME --rebuild-after 12h"
         },
@@ -80,6 +81,8 @@ final class PoolCommand extends ApiCommand {
      * @param state {@code member}, {@code joining} or {@code leaving}
      * @param partitions that it owns, of 1024
      * @param bytes that it holds; -1 when it does not answer
+     * @param inGrid whether it is known to be in the pool's grid
+     * @param tasks that run on it now
      */
     record Member(
             String node,
@@ -89,7 +92,9 @@ final class PoolCommand extends ApiCommand {
             int partitions,
             boolean reachable,
             long bytes,
-            long freeBytes) {}
+            long freeBytes,
+            boolean inGrid,
+            List<StatusView.Task> tasks) {}
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
@@ -234,7 +239,9 @@ final class PoolCommand extends ApiCommand {
                             pool.map().share(node),
                             store.reachable(),
                             store.packBytes(),
-                            store.freeBytes()));
+                            store.freeBytes(),
+                            Boolean.TRUE.equals(store.inGrid()),
+                            Objects.requireNonNullElse(store.tasks(), List.of())));
         }
         return new Shown(
                 pool.storage().toString(),
@@ -245,10 +252,17 @@ final class PoolCommand extends ApiCommand {
                 absent);
     }
 
+    private static String text(StatusView.Task task) {
+        return task.total() > 0
+                ? task.kind() + " " + (int) Math.min(100, 100.0 * task.done() / task.total()) + " %"
+                : task.kind();
+    }
+
     static String text(List<Shown> pools) {
         CliFormat.Table table =
                 new CliFormat.Table(
-                        "POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE");
+                        "POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE", "GRID",
+                        "TASKS");
         for (Shown pool : pools) {
             for (Member member : pool.members()) {
                 table.row(
@@ -259,7 +273,11 @@ final class PoolCommand extends ApiCommand {
                         member.state() + (member.reachable() ? "" : ", no answer"),
                         Math.round(100.0 * member.partitions() / PoolMap.PARTITIONS) + " %",
                         member.reachable() ? CliFormat.bytes(member.bytes()) : "-",
-                        member.reachable() ? CliFormat.bytes(member.freeBytes()) : "-");
+                        member.reachable() ? CliFormat.bytes(member.freeBytes()) : "-",
+                        member.inGrid() ? "in" : pool.members().size() > 1 ? "out" : "-",
+                        member.tasks().stream()
+                                .map(PoolCommand::text)
+                                .collect(Collectors.joining(", ")));
             }
         }
         List<String> open =

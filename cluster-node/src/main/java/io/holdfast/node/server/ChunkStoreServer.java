@@ -32,6 +32,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.ClientBudgets;
 import io.holdfast.storage.service.GcService;
+import io.holdfast.storage.service.PoolTaskService;
 import io.holdfast.storage.service.StorageLimits;
 import io.holdfast.storage.service.StorageService;
 import io.holdfast.transport.auth.RequestContextCheck;
@@ -159,6 +160,8 @@ final class ChunkStoreServer {
                                 here.andThen(member::pinned),
                                 InstantSource.system(),
                                 alarms));
+        member.grid().collects(collector);
+        RequestContextCheck check = new RequestContextCheck(cluster, guard, alarms);
         own(
                 GrpcServerHost.builder(tls)
                         .alarms(alarms)
@@ -166,12 +169,11 @@ final class ChunkStoreServer {
                         .service(service, StorageService.ROLES)
                         .service(collector, GcService.ROLES)
                         .service(
-                                new PoolService(
-                                        store,
-                                        member.leveller(),
-                                        member.grid()::census,
-                                        new RequestContextCheck(cluster, guard, alarms)),
+                                new PoolService(store, member.leveller(), member.grid(), check),
                                 PoolService.ROLES)
+                        .service(
+                                new PoolTaskService(member.grid()::execute, check),
+                                PoolTaskService.ROLES)
                         .start());
         return service.budgets();
     }

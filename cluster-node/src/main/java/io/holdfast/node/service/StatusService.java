@@ -36,6 +36,7 @@ import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StoreStatus;
 import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -179,7 +180,7 @@ public final class StatusService {
                 unprotected.size(),
                 record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailover() ? "on" : "off",
                 record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailoverRequires().word(),
-                notes(state),
+                notes(state, stores.join()),
                 collector.alarms().stream().map(StatusService::alarm).toList(),
                 shipping.link(active, watch).orElse(null),
                 c.serves() ? WaitReason.count(waits.get()) : null);
@@ -364,7 +365,9 @@ public final class StatusService {
                 }
             }
         }
-        return ask(questions);
+        PoolGridStatus grids =
+                PoolGridStatus.ask(lookup.state(), peers, Duration.ofMillis(ASK_MILLIS), asking);
+        return ask(questions).stream().map(grids::shown).toList();
     }
 
     private StatusView.Store store(Site where, Endpoint endpoint) {
@@ -434,7 +437,7 @@ public final class StatusService {
     }
 
     /** What needs nobody, and is not as on every day. */
-    private static List<String> notes(ClusterState state) {
+    private static List<String> notes(ClusterState state, List<StatusView.Store> stores) {
         List<String> notes = new ArrayList<>();
         if (state.hasOneSite()) {
             notes.add(
@@ -460,6 +463,7 @@ public final class StatusService {
                                         + ", to have "
                                         + String.join(", ", pool.goal().nodes())
                                         + " as members; see: holdfast storage pool"));
+        notes.addAll(PoolGridStatus.notes(PoolQueries.of(state), stores));
         notes.addAll(JobDrainPlanner.sentences(StateQueries.in(state)));
         return notes;
     }

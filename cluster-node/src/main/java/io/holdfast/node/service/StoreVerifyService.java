@@ -19,6 +19,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.GcService;
+import io.holdfast.storage.service.PoolTaskClient;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.ArrayList;
@@ -88,7 +89,20 @@ final class StoreVerifyService {
         List<VerificationView.Store> views = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<VerificationView.Store>> answers = new ArrayList<>();
-            stores.forEach(s -> answers.add(threads.submit(() -> ask(request, s, ids))));
+            Map<Endpoint, Future<PoolTaskClient>> tasks = new HashMap<>();
+            for (Store store : stores) {
+                Future<PoolTaskClient> task =
+                        tasks.computeIfAbsent(
+                                store.name(),
+                                name ->
+                                        threads.submit(() ->
+                                                peers.poolTask(endpoints(stores, name))
+                                                        .verify(
+                                                                request.run(),
+                                                                ids,
+                                                                request.heal())));
+                answers.add(threads.submit(() -> ask(request, store, ids, task.get())));
+            }
             for (Future<VerificationView.Store> answer : answers) {
                 views.add(answer.get());
             }
@@ -100,12 +114,22 @@ final class StoreVerifyService {
         return new VerificationView(views);
     }
 
-    private VerificationView.Store ask(Requests.Verify request, Store store, List<ChunkId> ids) {
+    private static List<Endpoint> endpoints(List<Store> stores, Endpoint name) {
+        return stores.stream().filter(s -> s.name().equals(name)).map(Store::endpoint).toList();
+    }
+
+    /** @param task of the store's pool */
+    private VerificationView.Store ask(
+            Requests.Verify request, Store store, List<ChunkId> ids, PoolTaskClient task) {
         String site = store.site().word();
         String endpoint = store.endpoint().toString();
         try {
+            Optional<StoreVerifier.Progress> inGrid = task.verified(store.endpoint());
             StoreVerifier.Progress now =
-                    peers.collector(store.endpoint()).verify(request.run(), ids, request.heal());
+                    inGrid.isPresent()
+                            ? inGrid.get()
+                            : peers.collector(store.endpoint())
+                                    .verify(request.run(), ids, request.heal());
             VerificationView.Store read =
                     new VerificationView.Store(
                             site,

@@ -151,7 +151,6 @@ final class Targets {
         all.store();
         all.targets.addAll(SettingsTargets.all(temp));
         all.targets.addAll(MariaDbTargets.all());
-        all.targets.add(GridTarget.make());
         PackageTargets.addTo(all.targets, temp);
         return all.targets;
     }

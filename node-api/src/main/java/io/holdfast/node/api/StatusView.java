@@ -248,6 +248,8 @@ public record StatusView(
      * @param chunks frames in it; -1 when unknown
      * @param freeBytes of its file system; -1 when unknown
      * @param streams backups that it takes at once; -1 when unknown
+     * @param inGrid whether it is known to be in its pool's grid; null outside a pool
+     * @param tasks of its pool that run on it now; null outside a pool, or when unknown
      */
     public record Store(
             String site,
@@ -256,7 +258,21 @@ public record StatusView(
             long packBytes,
             long chunks,
             long freeBytes,
-            int streams) {
+            int streams,
+            @Nullable Boolean inGrid,
+            @Nullable List<Task> tasks) {
+        /** Outside a pool. */
+        public Store(
+                String site,
+                String endpoint,
+                boolean reachable,
+                long packBytes,
+                long chunks,
+                long freeBytes,
+                int streams) {
+            this(site, endpoint, reachable, packBytes, chunks, freeBytes, streams, null, null);
+        }
+
         /** With unknown streams. */
         public Store(
                 String site,
@@ -267,7 +283,23 @@ public record StatusView(
                 long freeBytes) {
             this(site, endpoint, reachable, packBytes, chunks, freeBytes, -1);
         }
+
+        /** The same, as a member of a pool. */
+        public Store inPool(boolean isInGrid, @Nullable List<Task> running) {
+            return new Store(
+                    site, endpoint, reachable, packBytes, chunks, freeBytes, streams, isInGrid,
+                    running);
+        }
     }
+
+    /**
+     * A pool's task, as far as it runs on one member.
+     *
+     * @param kind {@code mark}, {@code sweep}, {@code scrub}, {@code verify} or {@code rebalance}
+     * @param done bytes of a scrub or a verification, backups of a rebalancing, chunks of a mark
+     * @param total of the same; 0 when unknown
+     */
+    public record Task(String kind, long done, long total) {}
 
     /**
      * One catalog.

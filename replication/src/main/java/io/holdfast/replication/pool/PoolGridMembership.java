@@ -1,128 +1,308 @@
 package io.holdfast.replication.pool;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.GridStanding;
+import io.holdfast.agent.proto.v1.RunningTask;
 import io.holdfast.agent.proto.v1.StandingReply;
+import io.holdfast.replication.ship.StoreScrubber;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.storage.grid.ComputeGrid;
+import io.holdfast.storage.grid.GridTask;
+import io.holdfast.storage.grid.TaskKind;
+import io.holdfast.storage.service.GcService;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a member in its pool's compute grid while the pool is changing. The leader asks one member for overall progress, and that
- * member queries the others. Backups and restores never wait for the grid, and a stable pool has none. Thread-safe.
+ * Keeps a member in its pool's compute grid, and does the jobs that come from there. The oldest member of a grid begins the tasks
+ * that repeat. A member that gets no job in time does that work unasked, so its store never depends on the grid. Thread-safe.
  */
-public final class PoolGridMembership implements AutoCloseable {
+public final class PoolGridMembership implements PoolService.Grid, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolGridMembership.class);
-    private static final Duration LIMIT = Duration.ofSeconds(5);
-    private static final long COMPLAIN_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final Duration TICK = Duration.ofMillis(500);
+
+    /** A member that has not answered through the grid by then is asked directly. */
+    private static final Duration PROMPT = Duration.ofSeconds(2);
+
+    /** So long a member waits for a job that is due. */
+    static final Duration OVERDUE = Duration.ofSeconds(10);
 
     /** Starts a grid, as {@code GridEngine} does. */
     public interface Starter {
-        ComputeGrid start(Map<String, String> hosts, ComputeGrid.Answers answers)
-                throws IOException;
+        ComputeGrid start(Map<String, String> hosts, ComputeGrid.Worker worker) throws IOException;
     }
 
     private final String self;
-    private final Supplier<PoolSyncStatus> own;
+    private final PoolRebalancer rebalancer;
     private final Starter starter;
-    private @Nullable ComputeGrid grid;
-    private Map<String, String> hosts = Map.of();
-    private long quietUntil = System.nanoTime();
+    private final LongSupplier nanos;
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(
+                    Thread.ofPlatform().daemon().name("pool-timer").factory());
+
+    /** Never interrupted: files would close. */
+    private final ExecutorService threads =
+            Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("pool-", 1).factory());
+
+    private final RepeatedWork listening;
+    private final Map<TaskKind, RepeatedWork> repeated = new ConcurrentHashMap<>();
+    private final Map<TaskKind, TaskSchedule> schedules = new HashMap<>();
+    private final Map<TaskKind, ComputeGrid.Worker> workers = new ConcurrentHashMap<>();
+    private final List<Supplier<List<RunningTask>>> running = new CopyOnWriteArrayList<>();
+
+    /** The members that ran 0.2 when they last answered. Their grid would join this one, and stall it. */
+    private final Set<String> outdated = ConcurrentHashMap.newKeySet();
+
+    private volatile Supplier<Duration> pause = () -> TICK;
+    private volatile @Nullable ComputeGrid grid;
+    private String trouble = "";
+    private boolean begun;
     private boolean closed;
 
-    /** @param own how far this member is */
-    public PoolGridMembership(String self, Supplier<PoolSyncStatus> own, Starter starter) {
+    /** Nothing runs, and nothing of the grid is loaded, before {@link #follow} has seen a pool. */
+    public PoolGridMembership(
+            String self, PoolRebalancer rebalancer, Starter starter, LongSupplier nanos) {
         this.self = self;
-        this.own = own;
+        this.rebalancer = rebalancer;
         this.starter = starter;
+        this.nanos = nanos;
+        this.listening = new RepeatedWork("census", this::listen, threads, nanos);
+        workers.put(TaskKind.STANDING, (_, _, _) -> standing().toByteArray());
+        repeats(TaskKind.REBALANCE, () -> rebalancer.round(pause.get()));
+        running.add(() -> rebalancer.running().stream().toList());
     }
 
-    /** Starts, changes or ends the grid, as the cluster state has the pool now. Those who leave are not in it. */
-    public synchronized void follow(Optional<PoolResource> pool) {
-        Map<String, String> wanted = new TreeMap<>();
-        pool.filter(one -> !closed && !one.state().equals("steady"))
-                .map(PoolResource::goal)
-                .filter(goal -> goal.members().size() > 1 && goal.nodes().contains(self))
-                .ifPresent(goal ->
-                        goal.members().forEach(m -> wanted.put(m.node(), m.endpoint().host())));
-        hosts = wanted;
-        if (grid != null && wanted.isEmpty()) {
-            grid.close();
-            grid = null;
-        } else if (grid != null) {
-            grid.members(wanted);
-        } else if (!wanted.isEmpty()) {
-            try {
-                grid = starter.start(wanted, _ -> reply(own.get()).build().toByteArray());
-                quietUntil = System.nanoTime() + COMPLAIN_NANOS;
-            } catch (IOException e) {
-                complain(e);
-            }
-        }
+    /** Takes the scrub over from its timer while this storage is in a pool. */
+    public void scrubs(StoreScrubber scrub) {
+        scrub.yieldsWhile(rebalancer::isPooled);
+        repeats(TaskKind.SCRUB, () -> rebalancer.isPooled() ? scrub.readThrough() : OVERDUE);
+        running.add(() ->
+                scrub.progress().map(now -> TaskKind.SCRUB.at(now.done(), now.total())).stream()
+                        .toList());
     }
 
-    private synchronized void complain(Throwable why) {
-        if (System.nanoTime() - quietUntil >= 0) {
-            quietUntil = System.nanoTime() + COMPLAIN_NANOS;
-            LOG.warn("The change of the pool waits: {}", why.getMessage());
-        }
-    }
-
-    private synchronized Map<String, CompletableFuture<byte[]>> askOthers() {
-        Map<String, CompletableFuture<byte[]>> asked = new HashMap<>();
-        for (String node : hosts.keySet()) {
-            if (grid != null && !node.equals(self)) {
-                asked.put(node, grid.ask(node, new byte[0], LIMIT));
-            }
-        }
-        return asked;
-    }
-
-    /** How far the members are, by node; without those that do not answer. Blocks. */
-    public Map<String, PoolSyncStatus> census() {
-        Map<String, PoolSyncStatus> heard = new HashMap<>(Map.of(self, own.get()));
-        askOthers()
-                .forEach((node, answer) -> {
-                    try {
-                        heard.put(node, standing(StandingReply.parseFrom(answer.join())));
-                    } catch (CompletionException | InvalidProtocolBufferException e) {
-                        complain(e.getCause() == null ? e : e.getCause());
-                    }
+    private void repeats(TaskKind kind, Supplier<Duration> round) {
+        RepeatedWork work = new RepeatedWork(kind.word(), round, threads, nanos);
+        repeated.put(kind, work);
+        workers.put(
+                kind,
+                (_, _, _) -> {
+                    work.runIfDueFor(Duration.ZERO).join();
+                    return TaskSchedule.result(work.untilDue());
                 });
+    }
+
+    /** Lets marks, sweeps and verifications come as jobs. */
+    public void collects(GcService collector) {
+        for (TaskKind kind : List.of(TaskKind.MARK, TaskKind.SWEEP, TaskKind.VERIFY)) {
+            workers.put(kind, (_, order, progress) -> collector.job(self, order, progress));
+        }
+        running.add(collector::running);
+    }
+
+    /** As {@link ComputeGrid#execute}; without a grid, no job is done. */
+    public GridTask execute(TaskKind kind, byte[] order, Collection<String> members) {
+        ComputeGrid now = grid;
+        if (now != null) {
+            return now.execute(kind, order, members);
+        }
+        GridTask task = new GridTask(members);
+        task.fail("storage " + self + " is in no grid");
+        return task;
+    }
+
+    /**
+     * Begins to follow the cluster state, once this storage has company.
+     *
+     * @param between two rounds, at any time
+     */
+    public synchronized void follow(Supplier<Duration> between) {
+        if (!begun && !closed && rebalancer.isPooled()) {
+            begun = true;
+            pause = between;
+            var _ =
+                    timer.scheduleWithFixedDelay(
+                            () -> {
+                                var _ = tick();
+                            },
+                            0,
+                            TICK.toMillis(),
+                            TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** Begins what is due. @return what of that this member does unasked */
+    synchronized CompletableFuture<Void> tick() {
+        List<CompletableFuture<Void>> own = new ArrayList<>();
+        try {
+            if (!closed) {
+                own.add(listening.runIfDueFor(Duration.ZERO));
+                List<String> present = present();
+                repeated.forEach((kind, work) -> {
+                    if (grid != null && present.indexOf(self) == 0) {
+                        schedules
+                                .computeIfAbsent(kind, _ -> new TaskSchedule(kind, nanos))
+                                .run(grid, present);
+                    }
+                    own.add(work.runIfDueFor(present.isEmpty() ? Duration.ZERO : OVERDUE));
+                });
+            }
+        } catch (RuntimeException e) {
+            LOG.warn("The pool's tasks continue later", e);
+        }
+        return CompletableFuture.allOf(own.toArray(CompletableFuture<?>[]::new));
+    }
+
+    private List<String> present() {
+        ComputeGrid now = grid;
+        return now == null ? List.of() : now.present();
+    }
+
+    // ---------------------------------------------------------------- who is there
+
+    /** Asks the others how far they are, and then lets into the grid those who belong there. */
+    private Duration listen() {
+        Optional<PoolResource> pool = rebalancer.pool();
+        Map<String, String> hosts = new TreeMap<>();
+        if (pool.isPresent()) {
+            List<PoolMap.Member> members = pool.get().members();
+            rebalancer
+                    .listen(pool.get(), throughGrid(members))
+                    .forEach((node, said) -> {
+                        var _ = said.hasGrid() ? outdated.remove(node) : outdated.add(node);
+                    });
+            members.forEach(one -> hosts.put(one.node(), one.endpoint().host()));
+        }
+        outdated.retainAll(hosts.keySet());
+        hosts.keySet().removeAll(outdated);
+        admit(hosts);
+        return pause.get();
+    }
+
+    private void admit(Map<String, String> hosts) {
+        ComputeGrid before;
+        synchronized (this) {
+            before = grid;
+            if (hosts.isEmpty() || closed) {
+                grid = null;
+            } else if (before != null) {
+                before.members(hosts);
+                return;
+            } else {
+                start(hosts);
+            }
+        }
+        if (before != null) {
+            before.close();
+        }
+    }
+
+    private void start(Map<String, String> hosts) {
+        try {
+            grid = starter.start(hosts, this::work);
+        } catch (IOException e) {
+            if (!trouble.equals(e.toString())) {
+                LOG.warn("The pool's grid does not start: {}", e.getMessage());
+            }
+            trouble = e.toString();
+        }
+    }
+
+    private byte[] work(TaskKind kind, byte[] order, ComputeGrid.Progress progress)
+            throws IOException {
+        ComputeGrid.Worker worker = workers.get(kind);
+        if (worker == null) {
+            throw new IOException("it is starting");
+        }
+        return worker.work(kind, order, progress);
+    }
+
+    /** What those of these members say that are in this one's grid. */
+    private Map<String, StandingReply> throughGrid(List<PoolMap.Member> members) {
+        List<String> present = present();
+        List<String> asked =
+                members.stream()
+                        .map(PoolMap.Member::node)
+                        .filter(node -> present.contains(node) && !node.equals(self))
+                        .toList();
+        Map<String, StandingReply> heard = new HashMap<>();
+        if (asked.isEmpty()) {
+            return heard;
+        }
+        GridTask task = execute(TaskKind.STANDING, new byte[0], asked);
+        task.await(PROMPT);
+        task.cancel();
+        for (String node : asked) {
+            try {
+                Optional<byte[]> said = task.latest(node);
+                if (said.isPresent()) {
+                    heard.put(node, StandingReply.parseFrom(said.get()));
+                }
+            } catch (InvalidProtocolBufferException e) {
+                LOG.debug("Storage {} is asked directly", node, e);
+            }
+        }
         return heard;
     }
 
-    static StandingReply.Builder reply(PoolSyncStatus standing) {
-        return StandingReply.newBuilder()
-                .setPool(standing.pool())
-                .setLevel(standing.level())
-                .setDrained(standing.drained())
-                .setHurt(standing.hurt())
-                .setWriters(standing.writers());
+    @Override
+    public Map<String, PoolSyncStatus> census() {
+        List<PoolMap.Member> staying =
+                rebalancer.pool().map(pool -> pool.goal().members()).orElse(List.of());
+        Map<String, PoolSyncStatus> heard = new HashMap<>();
+        rebalancer
+                .ask(staying, throughGrid(staying), PROMPT.multipliedBy(2))
+                .forEach((node, said) -> heard.put(node, PoolSyncStatus.of(said)));
+        heard.put(self, rebalancer.standing());
+        return heard;
     }
 
-    static PoolSyncStatus standing(StandingReply reply) {
-        return new PoolSyncStatus(
-                reply.getPool(),
-                reply.getLevel(),
-                reply.getDrained(),
-                reply.getHurt(),
-                reply.getWriters());
+    // ---------------------------------------------------------------- what it says
+
+    private StandingReply standing() {
+        return rebalancer.standing().reply().setGrid(ownGrid()).build();
     }
 
     @Override
-    public synchronized void close() {
-        closed = true;
-        follow(Optional.empty());
+    public Optional<GridStanding> gridStanding() {
+        return Optional.of(ownGrid());
+    }
+
+    private GridStanding ownGrid() {
+        GridStanding.Builder standing = GridStanding.newBuilder().addAllMembers(present());
+        running.forEach(tasks -> standing.addAllTasks(tasks.get()));
+        return standing.build();
+    }
+
+    /** Rounds in progress end when their rebalancer and scrubber are closed. */
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        timer.shutdown();
+        admit(Map.of());
+        threads.shutdown();
     }
 }

@@ -22,6 +22,7 @@ import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
@@ -98,6 +99,17 @@ public final class PoolMemberClient {
         return page(LogPosition.START, 0).standing();
     }
 
+    /** The same, with its grid and its running tasks. */
+    public StandingReply report(Duration deadline) throws RemoteException {
+        try {
+            return PoolGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS)
+                    .standing(StandingRequest.newBuilder().setContext(contexts.get()).build());
+        } catch (StatusRuntimeException e) {
+            throw RpcErrors.of(e);
+        }
+    }
+
     /** How far all members are that it can ask, by node. */
     public Map<String, PoolSyncStatus> census() throws RemoteException {
         try {
@@ -109,8 +121,7 @@ public final class PoolMemberClient {
                     .stream()
                     .collect(
                             Collectors.toMap(
-                                    Map.Entry::getKey,
-                                    one -> PoolGridMembership.standing(one.getValue())));
+                                    Map.Entry::getKey, one -> PoolSyncStatus.of(one.getValue())));
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
         }
@@ -131,7 +142,7 @@ public final class PoolMemberClient {
                                             .build());
             return new Page(
                     WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
-                    PoolGridMembership.standing(reply),
+                    PoolSyncStatus.of(reply),
                     WireCodec.chunkIds(reply.getPieces(), pieces),
                     WireCodec.bits(reply.getWhole()),
                     new LogPosition(reply.getAfterPack(), reply.getAfterOffset()));

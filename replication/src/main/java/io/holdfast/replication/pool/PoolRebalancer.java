@@ -1,6 +1,10 @@
 package io.holdfast.replication.pool;
 
+import com.google.common.collect.Maps;
+import io.grpc.Context;
 import io.holdfast.agent.piece.UploadRateLimiter;
+import io.holdfast.agent.proto.v1.RunningTask;
+import io.holdfast.agent.proto.v1.StandingReply;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.EndedJobPieces;
@@ -25,15 +29,18 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,16 +52,13 @@ import org.slf4j.LoggerFactory;
  * <p>It only pulls. Chunks it no longer owns are garbage-collected once their owners have them ({@link #beforeMark}). It does a
  * full scan after a start and for each new map.
  *
- * <p>Thread-safe. No thread runs before {@link #follow} has seen a pool.
+ * <p>Thread-safe. It has no thread: its rounds are jobs of the pool's grid ({@link PoolGridMembership}).
  */
 public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
 
     /** After a pass that must be repeated, it rests {@link RebalancePassRunner#RESTS} times as long as that took, but no longer than this. */
     private static final Duration MOST_REST = Duration.ofMinutes(1);
-
-    /** So many questions in a row a member has not answered before people are told. */
-    private static final int SILENT_AFTER = 2;
 
     private final String self;
     private final CollectableStore store;
@@ -65,9 +69,15 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     private final IntSupplier writers;
     private final InstantSource clock;
     private final RebalancePassRunner passes;
-    private final RebalanceThreads rounds = new RebalanceThreads(MOST_REST);
+    private final Context.CancellableContext calls = Context.ROOT.withCancellation();
+    private final CountDownLatch closed = new CountDownLatch(1);
 
-    private final Map<String, Integer> silences = new ConcurrentHashMap<>();
+    /** Held during a round. */
+    private final ReentrantLock working = new ReentrantLock();
+
+    /** The members that were neither in the grid nor reached directly when they were last asked. */
+    private volatile Set<String> silent = Set.of();
+
     private volatile Map<String, PoolSyncStatus> heard = Map.of();
     private volatile RebalanceResult result = RebalanceResult.NONE;
     private volatile boolean healing;
@@ -119,7 +129,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     }
 
     /** The pool, unless this storage is all of it, or no member. */
-    private Optional<PoolResource> pool() {
+    Optional<PoolResource> pool() {
         return record.pool()
                 .filter(pool ->
                         pool.member(self).isPresent()
@@ -225,7 +235,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     }
 
     private boolean isSilent(String node) {
-        return silences.getOrDefault(node, 0) >= SILENT_AFTER;
+        return silent.contains(node);
     }
 
     /** Why nothing may be swept, as far as was heard last. */
@@ -379,7 +389,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                 near,
                 beyond,
                 onLack,
-                rounds::rest,
+                this::rest,
                 new UploadRateLimiter(System::nanoTime));
     }
 
@@ -389,60 +399,91 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     // ---------------------------------------------------------------- rounds
 
-    /** Starts its threads, once this storage has company.
-     *
-     * @param pause between two rounds, at any time
-     */
-    public synchronized void follow(Supplier<Duration> pause) {
-        if (rounds.isEmpty() && rounds.isOpen() && isPooled()) {
-            rounds.repeat(
-                    "pool-listener",
-                    () -> {
-                        pool().ifPresent(this::listen);
-                        return pause.get();
-                    });
-            rounds.repeat(
-                    "pool-leveller",
-                    () -> {
-                        long began = System.nanoTime();
-                        return pass()
-                                        || !result.isToRepeat()
-                                                && pool().filter(RebalancePassRunner::isSteady)
-                                                        .isPresent()
-                                ? pause.get()
-                                : pause.get()
-                                        .plusNanos(
-                                                Math.min(
-                                                        MOST_REST.toNanos(),
-                                                        RebalancePassRunner.RESTS
-                                                                * (System.nanoTime() - began)));
-                    });
+    /** Makes a pass. @return the pause after it, {@code usual} at least */
+    Duration round(Duration usual) {
+        long began = System.nanoTime();
+        working.lock();
+        Context before = calls.attach();
+        try {
+            if (calls.isCancelled()
+                    || pass()
+                    || !result.isToRepeat()
+                            && pool().filter(RebalancePassRunner::isSteady).isPresent()) {
+                return usual;
+            }
+            return usual.plusNanos(
+                    Math.min(
+                            MOST_REST.toNanos(),
+                            RebalancePassRunner.RESTS * (System.nanoTime() - began)));
+        } finally {
+            calls.detach(before);
+            working.unlock();
         }
     }
 
-    /** Asks the other members how far they are. */
-    Map<String, PoolSyncStatus> listen(PoolResource pool) {
-        List<String> nodes = others(pool).stream().map(PoolMap.Member::node).toList();
-        Map<String, PoolSyncStatus> answers;
+    /** How far the round is that runs now. */
+    Optional<RunningTask> running() {
+        return working.isLocked() && isPooled() ? Optional.of(passes.progress) : Optional.empty();
+    }
+
+    /** @return false once this is closed */
+    private boolean rest(long nanos) {
         try {
-            answers =
-                    PoolResponses.of(
-                                    nodes,
-                                    PoolResponses.PROMPT,
-                                    node -> dial.apply(pool.member(node).orElseThrow()).standing())
-                            .given();
-        } catch (RemoteException e) {
-            answers = Map.of();
+            return !closed.await(nanos, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         }
-        for (String node : nodes) {
-            silences.put(
-                    node,
-                    answers.containsKey(node)
-                            ? 0
-                            : Math.min(SILENT_AFTER, silences.getOrDefault(node, 0) + 1));
-        }
-        heard = answers;
+    }
+
+    /** Asks the other members directly how far they are: there, nobody can answer for another. */
+    Map<String, PoolSyncStatus> listen(PoolResource pool) {
+        return statuses(listen(pool, Map.of()));
+    }
+
+    /** The same, but for those that have just answered through the grid. @return all answers */
+    Map<String, StandingReply> listen(PoolResource pool, Map<String, StandingReply> inGrid) {
+        // A member is of no use in the grid while its storage's port is out of reach.
+        Map<String, StandingReply> answers =
+                ask(
+                        pool.members(),
+                        Maps.filterKeys(inGrid, node -> !passes.unreached.contains(node)),
+                        PoolResponses.PROMPT);
+        silent =
+                others(pool).stream()
+                        .map(PoolMap.Member::node)
+                        .filter(node -> !answers.containsKey(node))
+                        .collect(Collectors.toUnmodifiableSet());
+        heard = statuses(answers);
         return answers;
+    }
+
+    /** What is {@code known}, and what the rest of these members answer; without this one. */
+    Map<String, StandingReply> ask(
+            List<PoolMap.Member> members, Map<String, StandingReply> known, Duration deadline) {
+        Map<String, StandingReply> answers = new HashMap<>(known);
+        Map<String, PoolMap.Member> asked = new LinkedHashMap<>();
+        members.forEach(member -> asked.putIfAbsent(member.node(), member));
+        try {
+            answers.putAll(
+                    PoolResponses.of(
+                                    asked.keySet().stream()
+                                            .filter(node ->
+                                                    !node.equals(self) && !known.containsKey(node))
+                                            .toList(),
+                                    deadline,
+                                    node ->
+                                            dial.apply(Objects.requireNonNull(asked.get(node)))
+                                                    .report(deadline))
+                            .given());
+        } catch (RemoteException e) {
+            LOG.debug("The other members were not asked", e);
+        }
+        return answers;
+    }
+
+    private static Map<String, PoolSyncStatus> statuses(Map<String, StandingReply> answers) {
+        return Map.copyOf(Maps.transformValues(answers, PoolSyncStatus::of));
     }
 
     /** Fetches all that this member lacks. From one thread at a time. @return whether it has it now */
@@ -502,7 +543,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         }
         if (!now.trouble().isEmpty()
                 && !now.trouble().equals(result.trouble())
-                && rounds.isOpen()) {
+                && closed.getCount() > 0) {
             now.trouble().forEach(one -> LOG.warn("Storage {} {}", self, one));
         }
         result = now;
@@ -512,6 +553,14 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     @Override
     public void close() {
-        rounds.close();
+        closed.countDown();
+        calls.cancel(null);
+        try {
+            if (working.tryLock(10, TimeUnit.SECONDS)) {
+                working.unlock();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

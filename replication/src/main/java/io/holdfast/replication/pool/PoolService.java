@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.CensusReply;
 import io.holdfast.agent.proto.v1.CensusRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.GridStanding;
 import io.holdfast.agent.proto.v1.NodesReply;
 import io.holdfast.agent.proto.v1.NodesRequest;
 import io.holdfast.agent.proto.v1.PoolGrpc;
@@ -30,12 +31,12 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 
 /** The read-only gRPC service Pool, which a member offers to other members and the leader. Pins nothing. Thread-safe. */
 public final class PoolService extends PoolGrpc.PoolImplBase {
@@ -46,19 +47,27 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
 
     private final ChunkStore store;
     private final PoolRebalancer rebalancer;
-    private final Supplier<Map<String, PoolSyncStatus>> census;
+    private final Grid grid;
     private final RequestContextCheck check;
 
     /** One for each other member's rounds, and one for its mark. */
     private final Semaphore walks = new Semaphore(2 * PoolMap.MAX_MEMBERS);
 
+    /** A member's place in its grid. */
+    public interface Grid {
+        /** How far the members are that stay, by node; without those that do not answer. Blocks. */
+        Map<String, PoolSyncStatus> census();
+
+        /** Who is in its grid, and what runs on its store; empty where it cannot have one. */
+        default Optional<GridStanding> gridStanding() {
+            return Optional.empty();
+        }
+    }
+
     /** Serves what stays the caller's. */
     public PoolService(
-            ChunkStore store,
-            PoolRebalancer rebalancer,
-            Supplier<Map<String, PoolSyncStatus>> census,
-            RequestContextCheck check) {
-        this.census = census;
+            ChunkStore store, PoolRebalancer rebalancer, Grid grid, RequestContextCheck check) {
+        this.grid = grid;
         this.store = store;
         this.rebalancer = rebalancer;
         this.check = check;
@@ -90,8 +99,9 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
             whole.set(i, now.whole().test(pieces.get(i)));
         }
         LogPosition after = pieces.isEmpty() ? from : pieces.getLast().after();
-        return PoolGridMembership.reply(standing)
-                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
+        StandingReply.Builder reply = standing.reply();
+        grid.gridStanding().ifPresent(reply::setGrid);
+        return reply.setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                 .setPieces(WireCodec.bytes(pieces.stream().map(ChunkStore.TailEntry::id).toList()))
                 .setWhole(WireCodec.bytes(whole, pieces.size()))
                 .setAfterPack(after.pack())
@@ -104,9 +114,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         try {
             var _ = check.acceptStale(request.getContext());
             CensusReply.Builder reply = CensusReply.newBuilder();
-            census.get()
-                    .forEach((node, one) ->
-                            reply.putMembers(node, PoolGridMembership.reply(one).build()));
+            grid.census().forEach((node, one) -> reply.putMembers(node, one.reply().build()));
             replies.onNext(reply.build());
             replies.onCompleted();
         } catch (RuntimeException e) {

@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.agent.proto.v1.StandingReply;
 import io.holdfast.chunk.Frame;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
@@ -20,6 +21,24 @@ import java.util.function.Predicate;
  */
 public record PoolSyncStatus(
         String pool, boolean level, boolean drained, boolean hurt, int writers) {
+    static PoolSyncStatus of(StandingReply reply) {
+        return new PoolSyncStatus(
+                reply.getPool(),
+                reply.getLevel(),
+                reply.getDrained(),
+                reply.getHurt(),
+                reply.getWriters());
+    }
+
+    StandingReply.Builder reply() {
+        return StandingReply.newBuilder()
+                .setPool(pool)
+                .setLevel(level)
+                .setDrained(drained)
+                .setHurt(hurt)
+                .setWriters(writers);
+    }
+
     /** Equal for members that agree on a pool. */
     public static String mark(PoolResource pool) {
         return Frame.id(pool.print().getBytes(StandardCharsets.UTF_8)).toString();

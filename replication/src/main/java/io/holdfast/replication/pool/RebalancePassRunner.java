@@ -3,6 +3,7 @@ package io.holdfast.replication.pool;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
+import io.holdfast.agent.proto.v1.RunningTask;
 import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
@@ -11,6 +12,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.grid.TaskKind;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -45,6 +48,12 @@ final class RebalancePassRunner {
 
     /** Nodes below which this member has its share. */
     final FrameSet seen = new FrameSet();
+
+    /** The members whose pieces could not be listed at the last try. Other threads read it. */
+    final Set<String> unreached = ConcurrentHashMap.newKeySet();
+
+    /** Of the pieces that this pass walks, how many it has done. Other threads read it. */
+    volatile RunningTask progress = TaskKind.REBALANCE.at(0, 0);
 
     private final String self;
     private final CollectableStore store;
@@ -105,6 +114,7 @@ final class RebalancePassRunner {
         FailedFetches last = lastTry;
         trying = last == null || !isSteady(pool) || nanos.getAsLong() - nextTry >= 0;
         tried = 0;
+        progress = TaskKind.REBALANCE.at(0, 0);
         FailedFetches failed =
                 last == null || trying ? new FailedFetches(self, record, pool, now) : last;
         lastTry = failed;
@@ -305,10 +315,12 @@ final class RebalancePassRunner {
                                 left.addAll(fetcher.pull(client, page.pieces(), all));
                             }));
             putOff.put(member.node(), left);
+            unreached.remove(member.node());
             return true;
         } catch (RemoteException e) {
             LOG.debug("Storage {} is asked again: {}", member.node(), e.getMessage());
             cursors.remove(member.node());
+            unreached.add(member.node());
             return false;
         }
     }
@@ -332,7 +344,9 @@ final class RebalancePassRunner {
         Set<ChunkId> skipped = new HashSet<>(all ? Set.of() : before.skipped());
         skipped.addAll(heldPutOff());
 
+        int done = 0;
         for (ChunkId id : pieces) {
+            progress = TaskKind.REBALANCE.at(done++, pieces.size());
             Optional<PieceHeader> piece = fetcher.wanted(id);
             if (piece.isEmpty()) {
                 if (store.holds(id)) {

@@ -21,8 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Verifies a store continuously, and repairs damaged or missing frames from the other site before they are needed.
  *
- * <p>A thread of its own does four things:
+ * <p>Its rounds run on a timer of its own, or in a pool as jobs of the grid. They do four things:
  *
  * <ol>
  *   <li>When the store is opened, and at the end of each round, it repairs every piece that the cluster state places here: this
@@ -112,6 +114,9 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
+    /** How far a reading of the store is, in bytes. An estimate for one that began before the process did. */
+    public record Progress(long done, long total) {}
+
     private final CollectableStore store;
     private final FrameRepairer repairer;
     private final Supplier<Optional<Set<ChunkId>>> proven;
@@ -124,16 +129,22 @@ public final class StoreScrubber implements AutoCloseable {
     private final Condition wake = lock.newCondition();
     private boolean closed;
 
-    // Written by the thread alone.
+    /** Held during a round. */
+    private final ReentrantLock working = new ReentrantLock();
+
+    private volatile BooleanSupplier yields = () -> false;
+
+    // Written in rounds alone.
     private volatile ScrubCheckpointFile.Mark mark;
     private volatile long gone;
+    private volatile Optional<Progress> progress = Optional.empty();
     private volatile Map<ChunkId, String> lost = Map.of();
     private volatile Optional<String> noRoom = Optional.empty();
     private volatile Optional<String> excusedNoRoom = Optional.empty();
 
     private volatile Supplier<Set<ChunkId>> excused = Set::of;
 
-    // Of the thread alone.
+    // Of the rounds alone.
     private final Map<ChunkId, String> putOff = new LinkedHashMap<>();
     private long knownDamage;
     private long packsChecked = System.nanoTime();
@@ -175,7 +186,17 @@ public final class StoreScrubber implements AutoCloseable {
         return excusedNoRoom;
     }
 
-    /** Starts; returns this. */
+    /** Says when its timer is to do nothing, because somebody else calls {@link #readThrough}. */
+    public void yieldsWhile(BooleanSupplier othersRunIt) {
+        yields = othersRunIt;
+    }
+
+    /** Of the reading that is in progress. */
+    public Optional<Progress> progress() {
+        return progress;
+    }
+
+    /** Starts its timer; returns this. */
     public StoreScrubber start() {
         thread.start();
         return this;
@@ -197,42 +218,68 @@ public final class StoreScrubber implements AutoCloseable {
             lock.unlock();
         }
         try {
-            thread.join(Duration.ofSeconds(10));
+            if (working.tryLock(10, TimeUnit.SECONDS)) {
+                working.unlock();
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     private void run() {
-        int looks = 1;
-        while (rest(options.look().multipliedBy(looks))) {
-            checkPacksWhenDue();
-            Instant now = clock.instant();
-            long damaged = store.damagedFrames();
-            boolean setBack =
-                    mendAt.isAfter(
-                            now.plus(options.retry())
-                                    .plus(options.look().multipliedBy(SOON_LOOKS)));
-            if (damaged > knownDamage || !now.isBefore(mendAt) || setBack) {
-                mendAt = now.plus(options.retry());
-                knownDamage = damaged;
-                try {
-                    mendAll();
-                    knownDamage = store.damagedFrames();
-                } catch (IOException | RuntimeException e) {
-                    LOG.warn("Repair of the store is postponed: {}", e.toString());
-                    soon();
+        Duration pause = options.look();
+        while (rest(pause)) {
+            pause = yields.getAsBoolean() ? options.look().multipliedBy(SOON_LOOKS) : readThrough();
+        }
+    }
+
+    /** Makes a round, and more until a reading that is due has ended. @return the pause after it */
+    public Duration readThrough() {
+        working.lock();
+        try {
+            Duration pause = Duration.ZERO;
+            while (rest(pause)) {
+                if (!round()) {
+                    return options.retry();
                 }
+                if (mark.at().equals(LogPosition.START)) {
+                    break;
+                }
+                pause = options.look();
             }
+            return options.look().multipliedBy(SOON_LOOKS);
+        } finally {
+            working.unlock();
+        }
+    }
+
+    /** @return false when the reading has failed */
+    private boolean round() {
+        checkPacksWhenDue();
+        Instant now = clock.instant();
+        long damaged = store.damagedFrames();
+        boolean setBack =
+                mendAt.isAfter(
+                        now.plus(options.retry()).plus(options.look().multipliedBy(SOON_LOOKS)));
+        if (damaged > knownDamage || !now.isBefore(mendAt) || setBack) {
+            mendAt = now.plus(options.retry());
+            knownDamage = damaged;
             try {
-                if (isToRead(now)) {
-                    read();
-                }
+                mendAll();
+                knownDamage = store.damagedFrames();
             } catch (IOException | RuntimeException e) {
-                LOG.warn("Verification of the store is postponed: {}", e.toString());
-                rest(options.retry());
+                LOG.warn("Repair of the store is postponed: {}", e.toString());
+                soon();
             }
-            looks = mark.at().equals(LogPosition.START) ? SOON_LOOKS : 1;
+        }
+        try {
+            if (isToRead(now)) {
+                read();
+            }
+            return true;
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("Verification of the store is postponed: {}", e.toString());
+            return false;
         }
     }
 
@@ -394,11 +441,18 @@ public final class StoreScrubber implements AutoCloseable {
         if (mark.at().equals(LogPosition.START)) {
             mark = mark.begun(clock.instant());
         }
+        long total = store.usage().frameBytes();
+        long before =
+                progress.map(Progress::done)
+                        .orElseGet(
+                                () -> total / (store.durableEnd().pack() + 1) * mark.at().pack());
+        progress = Optional.of(new Progress(Math.min(before, total), total));
         long rate =
                 Math.max(
                         options.leastBytesPerSecond(),
-                        store.usage().frameBytes() / Math.max(1, options.period().toSeconds()));
-        long allowed = rate * options.look().toMillis() / 1000;
+                        total / Math.max(1, options.period().toSeconds()));
+        long budget = rate * options.look().toMillis() / 1000;
+        long allowed = budget;
         while (allowed > 0) {
             List<ChunkStore.TailEntry> batch = store.tail(mark.at(), BATCH);
             if (batch.isEmpty()) {
@@ -416,6 +470,7 @@ public final class StoreScrubber implements AutoCloseable {
                 mark = mark.at(frame.after());
             }
         }
+        progress = Optional.of(new Progress(Math.min(before + budget - allowed, total), total));
         file.save(mark);
     }
 
@@ -435,6 +490,7 @@ public final class StoreScrubber implements AutoCloseable {
      * {@link #RESTS} times as long as it has read.
      */
     private void ended() throws IOException {
+        progress = Optional.empty();
         Instant now = clock.instant();
         Instant latest = mark.began().plus(options.period());
         Duration took = Duration.between(mark.began(), now);

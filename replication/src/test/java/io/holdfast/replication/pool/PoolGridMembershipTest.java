@@ -2,87 +2,249 @@ package io.holdfast.replication.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.PoolMap;
-import io.holdfast.standard.PoolResource;
+import io.holdfast.agent.proto.v1.GridStanding;
+import io.holdfast.agent.proto.v1.StandingReply;
+import io.holdfast.chunk.FrameRepairer;
+import io.holdfast.replication.ship.StoreScrubber;
 import io.holdfast.storage.grid.ComputeGrid;
+import io.holdfast.storage.grid.GridTask;
+import io.holdfast.storage.grid.TaskKind;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.HashMap;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** When a member has a grid, and what it makes of the answers. */
+/** Real members in a grid that the test plays: who is let in, who begins tasks, and what happens without it. */
 class PoolGridMembershipTest {
-    private static final PoolResource ALONE = PoolResource.of(members("l1").getFirst());
+    @TempDir Path folder;
+    private TestPool pool;
+    private final AtomicLong nanos = new AtomicLong();
+    private final Map<String, PoolGridMembership> members = new TreeMap<>();
+    private final Map<String, StoreScrubber> scrubs = new TreeMap<>();
+    private final Map<String, Node> nodes = new ConcurrentSkipListMap<>();
 
-    private final Map<String, ComputeGrid.Answers> running = new HashMap<>();
+    /** Each of these is alone in its grid. */
+    private final Set<String> apart = ConcurrentHashMap.newKeySet();
 
-    private static List<PoolMap.Member> members(String... nodes) {
-        return Arrays.stream(nodes)
-                .map(n -> new PoolMap.Member(n, Endpoint.of(n + ".example", 6543)))
-                .toList();
+    /** As in {@code a>b scrub}. */
+    private final Set<String> jobs = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean losesJobs;
+    private volatile boolean installed = true;
+
+    private final class Node implements ComputeGrid {
+        final String self;
+        final Worker worker;
+        volatile Set<String> admitted;
+
+        Node(String self, Map<String, String> hosts, Worker worker) {
+            this.self = self;
+            this.worker = worker;
+            this.admitted = Set.copyOf(hosts.keySet());
+        }
+
+        @Override
+        public void members(Map<String, String> hosts) {
+            admitted = Set.copyOf(hosts.keySet());
+        }
+
+        @Override
+        public GridTask execute(TaskKind kind, byte[] order, Collection<String> at) {
+            GridTask task = new GridTask(at);
+            for (String member : at) {
+                try {
+                    Node there = nodes.get(member);
+                    if (losesJobs || there == null) {
+                        throw new IOException("lost");
+                    }
+                    task.result(member).complete(there.worker.work(kind, order, _ -> true));
+                    jobs.add(self + ">" + member + " " + kind.word());
+                } catch (IOException e) {
+                    task.fail(member, e.getMessage());
+                }
+            }
+            return task;
+        }
+
+        @Override
+        public List<String> present() {
+            return apart.contains(self)
+                    ? List.of(self)
+                    : nodes.keySet().stream().filter(one -> !apart.contains(one)).toList();
+        }
+
+        @Override
+        public void close() {
+            nodes.remove(self);
+        }
     }
 
-    private static PoolSyncStatus standing(String node) {
-        return new PoolSyncStatus(node, true, false, true, node.charAt(1));
+    @BeforeEach
+    void begin() throws IOException {
+        pool = new TestPool(folder, "a", "b", "c");
     }
 
-    private PoolGridMembership member(String self) {
-        return new PoolGridMembership(
-                self,
-                () -> standing(self),
-                (_, answers) -> {
-                    running.put(self, answers);
-                    return new ComputeGrid() {
-                        @Override
-                        public void members(Map<String, String> hosts) {}
+    @AfterEach
+    void end() throws Exception {
+        members.values().forEach(PoolGridMembership::close);
+        scrubs.values().forEach(StoreScrubber::close);
+        pool.close();
+    }
 
-                        @Override
-                        public CompletableFuture<byte[]> ask(
-                                String member, byte[] question, Duration limit) {
-                            try {
-                                return running.containsKey(member)
-                                        ? CompletableFuture.completedFuture(
-                                                running.get(member).answer(question))
-                                        : CompletableFuture.failedFuture(new IOException("silent"));
-                            } catch (IOException e) {
-                                return CompletableFuture.failedFuture(e);
-                            }
-                        }
+    /** Those that are not upgraded answer as 0.2 does. */
+    private void upgrade(String... names) {
+        for (String name : names) {
+            TestPool.Member member = pool.at(name);
+            PoolGridMembership membership =
+                    new PoolGridMembership(
+                            name,
+                            member.leveller,
+                            (hosts, worker) -> {
+                                if (!installed) {
+                                    throw new IOException("no jars");
+                                }
+                                return nodes.compute(name, (_, _) -> new Node(name, hosts, worker));
+                            },
+                            nanos::get);
+            StoreScrubber scrub =
+                    new StoreScrubber(
+                            member.store,
+                            new FrameRepairer(
+                                    member.store,
+                                    (_, _) -> {},
+                                    _ -> FrameRepairer.Budget.unlimited(member.store)),
+                            () -> Optional.of(Set.of()),
+                            folder,
+                            StoreScrubber.Options.DEFAULT,
+                            InstantSource.system());
+            membership.scrubs(scrub);
+            member.grid = membership;
+            members.put(name, membership);
+            scrubs.put(name, scrub);
+        }
+    }
 
-                        @Override
-                        public Set<String> present() {
-                            return running.keySet();
-                        }
+    /** A second of all members, and the leader's step by the census of the first that stays. */
+    private void second() {
+        nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+        members.values().forEach(member -> member.tick().join());
+        pool.running().stream().filter(one -> !members.containsKey(one.node)).forEach(pool::pass);
+        PoolGridMembership first = members.get(pool.record.goal().nodes().getFirst());
+        if (first != null) {
+            pool.record = PoolSyncStatus.next(pool.record, first.census());
+        }
+    }
 
-                        @Override
-                        public void close() {
-                            running.remove(self);
-                        }
-                    };
-                });
+    private void until(BooleanSupplier wish) {
+        for (int seconds = 0; !wish.getAsBoolean(); seconds++) {
+            assertThat(seconds).as("seconds of the members' clock").isLessThan(300);
+            second();
+        }
+    }
+
+    private void change(String... names) {
+        pool.wish(names);
+        until(() ->
+                pool.record.state().equals("steady")
+                        && List.of(names).stream()
+                                .allMatch(name -> pool.at(name).leveller.isSound()));
+    }
+
+    private boolean allHaveScrubbed() {
+        return scrubs.values().stream()
+                .allMatch(one -> one.report().through().isAfter(Instant.EPOCH));
     }
 
     @Test
-    void thereIsAGridOnlyWhileThePoolChangesAndOnlyOfThoseWhoStay() {
-        List<PoolGridMembership> all = List.of(member("l1"), member("l2"), member("l4"));
-        all.forEach(one -> one.follow(Optional.empty()));
-        all.forEach(one -> one.follow(Optional.of(ALONE)));
-        assertThat(running).isEmpty();
+    void everyMemberOfAPoolHasANodeAndNobodyElse() {
+        upgrade("a", "b", "c");
+        second();
+        assertThat(nodes).isEmpty();
 
-        PoolResource moving = ALONE.wish(members("l2", "l4", "l5"), PoolMap.RENDEZVOUS);
-        all.forEach(one -> one.follow(Optional.of(moving)));
-        assertThat(running).containsOnlyKeys("l2", "l4");
-        assertThat(all.get(1).census())
-                .isEqualTo(Map.of("l2", standing("l2"), "l4", standing("l4")));
+        change("a", "b");
+        second();
+        assertThat(nodes).containsOnlyKeys("a", "b");
+        assertThat(nodes.get("a").admitted).containsOnly("a", "b");
 
-        all.forEach(one -> one.follow(Optional.of(moving.switched().drained())));
-        assertThat(running).isEmpty();
+        change("b");
+        second();
+        assertThat(nodes).isEmpty();
+    }
+
+    @Test
+    void theOldestMemberBeginsTheTasksAndTheNextOneTakesOver() throws IOException {
+        upgrade("a", "b", "c");
+        change("a", "b", "c");
+        until(this::allHaveScrubbed);
+        jobs.clear();
+        until(() ->
+                jobs.containsAll(
+                        List.of("a>a scrub", "a>c scrub", "a>c rebalance", "c>a standing")));
+        assertThat(jobs).allMatch(job -> job.startsWith("a>") || job.endsWith("standing"));
+
+        members.remove("a").close();
+        pool.at("a").kill();
+        until(() -> jobs.containsAll(List.of("b>b rebalance", "b>c scrub")));
+        assertThat(pool.at("b").leveller.sentences())
+                .anyMatch(said -> said.contains("storage a of its pool does not answer"));
+    }
+
+    @Test
+    void aMemberOutsideTheGridIsNotTakenForLostAndLooksAfterItself() {
+        upgrade("a", "b", "c");
+        apart.add("c");
+        change("a", "b", "c");
+        until(() -> jobs.containsAll(List.of("c>c rebalance", "c>c scrub")));
+        assertThat(jobs).noneMatch(job -> job.matches("[ab]>c.*|c>[ab].*"));
+        assertThat(pool.at("a").leveller.sentences()).isEmpty();
+        assertThat(PoolTopology.grid(List.of(report("c"), report("a")))).containsOnly("a", "b");
+    }
+
+    private StandingReply report(String member) {
+        GridStanding grid = members.get(member).gridStanding().orElseThrow();
+        return StandingReply.newBuilder().setGrid(grid).build();
+    }
+
+    @Test
+    void aGridThatLosesEveryJobStopsNothing() {
+        upgrade("a", "b", "c");
+        change("a", "b");
+        losesJobs = true;
+        change("a", "b", "c");
+        until(this::allHaveScrubbed);
+    }
+
+    @Test
+    void aGridThatCannotStartStopsNothing() {
+        installed = false;
+        upgrade("a", "b", "c");
+        change("a", "b", "c");
+        until(this::allHaveScrubbed);
+        assertThat(jobs).isEmpty();
+    }
+
+    @Test
+    void aMemberOfTheOldReleaseIsHeardDirectlyAndLetInOnceItIsUpgraded() {
+        upgrade("a", "b");
+        change("a", "b", "c");
+        assertThat(nodes.get("a").admitted).containsOnly("a", "b");
+
+        upgrade("c");
+        until(() -> nodes.get("a").admitted.contains("c") && jobs.contains("a>c rebalance"));
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
+import io.holdfast.agent.proto.v1.GridStanding;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.RequestContext;
@@ -146,6 +147,8 @@ final class TestPool implements AutoCloseable {
         /** What its node's record says while that is behind. */
         volatile PoolResource stale;
 
+        volatile PoolService.Grid grid = Map::of;
+
         /** Its node has read nothing of the record yet. */
         volatile boolean booting;
 
@@ -204,7 +207,17 @@ final class TestPool implements AutoCloseable {
                                     new PoolService(
                                             store,
                                             leveller,
-                                            Map::of,
+                                            new PoolService.Grid() {
+                                                @Override
+                                                public Map<String, PoolSyncStatus> census() {
+                                                    return grid.census();
+                                                }
+
+                                                @Override
+                                                public Optional<GridStanding> gridStanding() {
+                                                    return grid.gridStanding();
+                                                }
+                                            },
                                             new RequestContextCheck(CLUSTER, guard, NOBODY)),
                                     PoolService.ROLES)
                             .start();

@@ -4,8 +4,6 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.net.Socket;
-import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -13,11 +11,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import javax.cache.configuration.Factory;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.apache.ignite.ssl.AbstractSslContextFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies, at both ends of a connection, that the peer is a storage that the cluster state lists as a member of this pool.
@@ -35,18 +36,25 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
         this.alarms = alarms;
     }
 
-    /** A new one: no session of an earlier listener is resumed through it. */
-    SSLContext context() {
-        try {
-            SSLContext context = SSLContext.getInstance("TLSv1.3");
-            context.init(
-                    new KeyManager[] {tls.keyManager()},
-                    new TrustManager[] {this},
-                    new SecureRandom());
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("This JDK cannot speak TLS 1.3", e);
-        }
+    /** Ignite's TLS with these checks. Each is new, so no session of an earlier node is resumed through it. */
+    Factory<SSLContext> contexts() {
+        AbstractSslContextFactory contexts =
+                new AbstractSslContextFactory() {
+                    @Override
+                    protected void checkParameters() {}
+
+                    @Override
+                    protected KeyManager[] createKeyManagers() {
+                        return new KeyManager[] {tls.keyManager()};
+                    }
+
+                    @Override
+                    protected TrustManager[] createTrustManagers() {
+                        return new TrustManager[] {GridPeerVerifier.this};
+                    }
+                };
+        contexts.setProtocols("TLSv1.3");
+        return contexts;
     }
 
     /** Why somebody who was let in would not be now. */
@@ -68,23 +76,31 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
         }
     }
 
-    private void admit(X509Certificate[] chain, Socket socket) throws CertificateException {
+    /** @param socket null at the second port, where Ignite does not say who has connected */
+    private void admit(X509Certificate[] chain, @Nullable Socket socket)
+            throws CertificateException {
         PeerIdentity shown = tls.judge(List.of(chain));
         if (!shown.role().equals(PeerIdentity.STORAGE)) {
-            // No key is proven yet, and anybody can copy a certificate: so its owner is not named.
-            String address = socket.getInetAddress().getHostAddress();
-            String message =
-                    "Refused a certificate of role %s from %s at a pool's port. That is a member's address: look what else runs there"
-                            .formatted(shown.role(), address);
-            alarms.raise("address " + address, SecurityAlarmSink.REQUEST, message);
+            String message = "Refused a certificate of role " + shown.role() + " at a pool's port";
+            if (socket != null) {
+                // No key is proven yet, and anybody can copy a certificate: so its owner is not
+                // named.
+                String address = socket.getInetAddress().getHostAddress();
+                alarms.raise(
+                        "address " + address,
+                        SecurityAlarmSink.REQUEST,
+                        message + ", from " + address + ". Open that port to the members alone");
+            }
             throw new CertificateException(message);
         }
         requireMember(shown);
         admitted.add(List.of(chain));
     }
 
-    private static CertificateException noSocket() {
-        return new CertificateException("A pool's grid shakes hands on sockets alone");
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        admit(chain, null);
     }
 
     @Override
@@ -94,33 +110,27 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
     }
 
     @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        admit(chain, null);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        admit(chain, null);
+    }
+
+    @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
             throws CertificateException {
         admit(chain, socket);
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
-        throw noSocket();
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-            throws CertificateException {
-        throw noSocket();
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
-        throw noSocket();
-    }
-
-    @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
             throws CertificateException {
-        throw noSocket();
+        admit(chain, null);
     }
 
     @Override

@@ -1,28 +1,35 @@
 package io.holdfast.grid;
 
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.storage.grid.ComputeGrid;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.cache.configuration.Factory;
 import javax.net.ssl.SSLContext;
 import org.apache.ignite.configuration.DataRegionConfiguration;
 import org.apache.ignite.configuration.DataStorageConfiguration;
 import org.apache.ignite.configuration.IgniteConfiguration;
 import org.apache.ignite.configuration.SystemDataRegionConfiguration;
 import org.apache.ignite.plugin.segmentation.SegmentationPolicy;
+import org.apache.ignite.spi.communication.tcp.TcpCommunicationSpi;
 import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
 import org.apache.ignite.spi.metric.noop.NoopMetricExporterSpi;
 
-/** Configures an Ignite node with no ports, no cache, no durable state and no control over its process. */
+/** Configures an Ignite node with two ports, no cache, no durable state and no control over its process. */
 final class IgniteConfigFactory {
     private static final long REGION_BYTES = 16 << 20;
+
+    /**
+     * A job holds a thread while it waits for its work or its member: room for one of each kind, and for two lost members. Ignite
+     * starts all of these threads before it reuses one. A job that queues is given directly, or done unasked.
+     */
+    private static final int JOBS = 12;
 
     /** A node that never ends keeps its name. */
     private static final AtomicLong LIVES = new AtomicLong();
@@ -30,26 +37,24 @@ final class IgniteConfigFactory {
     private IgniteConfigFactory() {}
 
     /**
-     * @param hosts of all members, by name, whenever they are asked for
+     * @param host under which the others reach this member
+     * @param joinable the hosts of the members to join, in the order in which they are tried
      * @param failed notified when the node cannot go on
      */
     static IgniteConfiguration of(
             String self,
-            Supplier<SortedMap<String, String>> hosts,
+            String host,
+            Supplier<List<String>> joinable,
             Path work,
-            GridListener listener,
+            Factory<SSLContext> tls,
             Consumer<String> failed) {
-        String host = hosts.get().getOrDefault(self, "localhost");
-        SSLContext tls = DiscoveryServerSocket.by(listener);
         TcpDiscoverySpi discovery =
                 new TcpDiscoverySpi() {
-                    // By name, where Ignite would shuffle them: of two grids, everybody joins the
+                    // In order, where Ignite would shuffle them: of two grids, everybody joins the
                     // same.
                     @Override
                     protected Collection<InetSocketAddress> resolvedAddresses() {
-                        return hosts.get().entrySet().stream()
-                                .filter(member -> !member.getKey().equals(self))
-                                .map(Map.Entry::getValue)
+                        return joinable.get().stream()
                                 .map(other -> new InetSocketAddress(other, ComputeGrid.PORT))
                                 .toList();
                     }
@@ -59,18 +64,24 @@ final class IgniteConfigFactory {
                 .setLocalPortRange(0)
                 .setJoinTimeout(30_000)
                 .setIpFinder(new TcpDiscoveryVmIpFinder(true));
+        TcpCommunicationSpi communication = new TcpCommunicationSpi();
+        communication.setLocalPort(ComputeGrid.PORT + 1);
+        communication.setLocalPortRange(0);
+        communication.setSelectorsCount(1);
+        communication.setMessageQueueLimit(1_024);
         return new IgniteConfiguration()
                 .setIgniteInstanceName(self + "@" + host + "#" + LIVES.incrementAndGet())
                 .setConsistentId(self)
-                .setLocalHost(listener.host())
+                .setLocalHost(BindAddressChooser.host(host))
                 .setAddressResolver(bound -> List.of(new InetSocketAddress(host, bound.getPort())))
                 .setMetricExporterSpi(new NoopMetricExporterSpi())
                 .setWorkDirectory(work.toAbsolutePath().toString())
                 .setClassLoader(IgniteConfigFactory.class.getClassLoader())
                 .setGridLogger(new IgniteLogBridge())
                 .setDiscoverySpi(discovery)
-                .setCommunicationSpi(new Post(listener, hosts, failed))
-                .setSslContextFactory(() -> tls)
+                .setCommunicationSpi(communication)
+                .setFailoverSpi(new MemberFailoverSpi())
+                .setSslContextFactory(tls)
                 .setPeerClassLoadingEnabled(false)
                 .setConnectorConfiguration(null)
                 .setClientConnectorConfiguration(null)
@@ -83,7 +94,7 @@ final class IgniteConfigFactory {
                 .setMetricsLogFrequency(0)
                 .setMetricsUpdateFrequency(5_000)
                 .setMetricsHistorySize(1)
-                .setPublicThreadPoolSize(4)
+                .setPublicThreadPoolSize(JOBS)
                 .setSystemThreadPoolSize(2)
                 .setStripedPoolSize(1)
                 .setDataStreamerThreadPoolSize(1)

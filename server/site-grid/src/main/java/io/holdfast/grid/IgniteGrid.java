@@ -1,33 +1,30 @@
 package io.holdfast.grid;
 
+import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.storage.grid.ComputeGrid;
+import io.holdfast.storage.grid.GridTask;
+import io.holdfast.storage.grid.TaskKind;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLSocket;
 import org.apache.ignite.Ignite;
 import org.apache.ignite.cluster.ClusterNode;
+import org.apache.ignite.compute.ComputeTaskFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,28 +37,26 @@ import org.slf4j.LoggerFactory;
 final class IgniteGrid implements ComputeGrid {
     private static final Logger LOG = LoggerFactory.getLogger(IgniteGrid.class);
     private static final Duration LOOK = Duration.ofSeconds(1);
-    private static final int KNOCK_MILLIS = 1_000;
 
-    /** For so many looks a member may be there and not in the grid: it is joining. Doubles each time that it was in vain. */
-    private static final int PATIENCE = 5;
+    /**
+     * For so many looks a member may be there and not in the grid, since it may be joining; and so many pass before a node that has
+     * failed is replaced. Doubles each time, until the grid is complete.
+     */
+    private static final int PATIENCE = 4;
 
-    private static final int MOST_PATIENCE = 80;
+    private static final int MOST_PATIENCE = 64;
 
-    private static final int ASK_WHY_EACH = 60;
-
-    /** For so many looks a node may be starting. */
-    static final int START_LOOKS = 90;
+    /** For so many looks a node may be starting. On a starved machine, starting anew would only lose what it has done. */
+    private static final int START_LOOKS = 300;
 
     private final TlsMaterial tls;
     private final String self;
     private final Path work;
-    private final Answers answers;
+    private final Worker worker;
     private final SecurityAlarmSink alarms;
-    private final int startLooks;
-    private final Map<String, List<InetAddress>> addresses = new ConcurrentHashMap<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread keeper = Thread.ofPlatform().name("grid").daemon().unstarted(this::keep);
-    private volatile SortedMap<String, String> hosts;
+    private volatile NavigableMap<String, String> hosts;
     private volatile @Nullable IgniteLifecycle lifecycle;
 
     // The keeper's own.
@@ -72,16 +67,14 @@ final class IgniteGrid implements ComputeGrid {
             TlsMaterial tls,
             Map<String, String> hosts,
             Path work,
-            Answers answers,
-            SecurityAlarmSink alarms,
-            int startLooks) {
+            Worker worker,
+            SecurityAlarmSink alarms) {
         this.tls = tls;
         this.self = tls.identity().id();
         this.hosts = new TreeMap<>(hosts);
         this.work = work;
-        this.answers = answers;
+        this.worker = worker;
         this.alarms = alarms;
-        this.startLooks = startLooks;
     }
 
     IgniteGrid start() {
@@ -99,7 +92,7 @@ final class IgniteGrid implements ComputeGrid {
         do {
             try {
                 LOG.info("The grid is left: {}", live());
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | LinkageError e) {
                 if (!trouble.equals(e.toString()) && closed.getCount() > 0) {
                     LOG.warn(
                             "The pool's grid at ports {} and {} has failed, and is started again: {}",
@@ -109,7 +102,8 @@ final class IgniteGrid implements ComputeGrid {
                 }
                 trouble = e.toString();
                 LOG.debug("In full", e);
-                var _ = rests(LOOK.multipliedBy(PATIENCE));
+                var _ = rests(LOOK.multipliedBy(patience));
+                patience = Math.min(2 * patience, MOST_PATIENCE);
             }
         } while (closed.getCount() > 0);
     }
@@ -120,48 +114,48 @@ final class IgniteGrid implements ComputeGrid {
                 new GridPeerVerifier(tls, member -> hosts.containsKey(member), alarms);
         AtomicReference<@Nullable String> failure = new AtomicReference<>();
         Consumer<String> failed = why -> failure.compareAndSet(null, why);
-        Path folder = Files.createDirectories(work);
-        resolve();
-        try (GridListener listener =
-                        new GridListener(
-                                verifier.context(),
-                                hosts.getOrDefault(self, "localhost"),
-                                this::ofMember);
-                IgniteLifecycle node =
-                        new IgniteLifecycle(
-                                IgniteConfigFactory.of(self, () -> hosts, folder, listener, failed),
-                                answers,
-                                failed)) {
+        String host = hosts.getOrDefault(self, "localhost");
+        GridProbe probe =
+                new GridProbe(verifier.contexts().create(), BindAddressChooser.host(host));
+        try (IgniteLifecycle node =
+                new IgniteLifecycle(
+                        IgniteConfigFactory.of(
+                                self,
+                                host,
+                                () -> probe.open(others()),
+                                Files.createDirectories(work),
+                                verifier.contexts(),
+                                failed),
+                        worker,
+                        failed)) {
             lifecycle = node;
-            Set<String> told = Set.of();
+            List<String> told = List.of();
             for (int apart = 0, looks = 1; rests(LOOK); looks++) {
                 if (failure.get() != null) {
                     throw new IOException(failure.get());
-                }
-                resolve();
-                if (looks % ASK_WHY_EACH == PATIENCE) {
-                    tellWhoRefuses(listener);
                 }
                 Optional<String> why = verifier.regret();
                 if (why.isPresent()) {
                     return why.get();
                 }
-                if (node.node() == null) {
-                    if (looks > startLooks) {
-                        throw new IOException("it has not started in " + startLooks + " seconds");
+                if (!host.equals(hosts.getOrDefault(self, host))) {
+                    return "this member has another address";
+                }
+                List<String> present = present();
+                if (present.isEmpty()) {
+                    if (looks > START_LOOKS) {
+                        throw new IOException("it has not started in " + START_LOOKS + " seconds");
                     }
                     continue;
                 }
                 trouble = "";
-                Set<String> present = present();
                 if (!present.equals(told)) {
                     LOG.info("The grid has {} of {}", present, hosts.keySet());
                     told = present;
                 }
                 patience = present.containsAll(hosts.keySet()) ? PATIENCE : patience;
                 boolean split =
-                        hosts.headMap(Collections.min(present)).values().stream()
-                                .anyMatch(host -> letsIn(listener, host));
+                        !probe.open(hosts.headMap(Collections.min(present)).values()).isEmpty();
                 apart = split ? apart + 1 : 0;
                 if (apart > patience) {
                     patience = Math.min(2 * patience, MOST_PATIENCE);
@@ -174,53 +168,11 @@ final class IgniteGrid implements ComputeGrid {
         }
     }
 
-    /** Here, so that no port waits for DNS. A name that is not found keeps the addresses that it had. */
-    private void resolve() {
-        Set<String> names = Set.copyOf(hosts.values());
-        addresses.keySet().retainAll(names);
-        for (String name : names) {
-            try {
-                addresses.put(name, List.of(InetAddress.getAllByName(name)));
-            } catch (UnknownHostException e) {
-                LOG.debug("A member's host is not found", e);
-            }
-        }
-    }
-
-    private boolean ofMember(InetAddress address) {
-        return addresses.values().stream().anyMatch(ofHost -> ofHost.contains(address));
-    }
-
-    private void tellWhoRefuses(GridListener listener) {
-        Map<String, String> absent = new TreeMap<>(hosts);
-        absent.keySet().removeAll(present());
-        absent.forEach((member, host) ->
-                Thread.startVirtualThread(() -> {
-                    try {
-                        listener.dial(host, PORT, KNOCK_MILLIS).close();
-                    } catch (GridListener.Refused e) {
-                        LOG.warn(
-                                "Storage {} is not in this member's grid: {}. It lets in only the addresses that it finds for {}. If this lasts, see its log and docs/ports.md",
-                                member,
-                                e.getMessage(),
-                                hosts.get(self));
-                    } catch (IOException e) {
-                        LOG.debug("Storage {} is not there", member, e);
-                    }
-                }));
-    }
-
-    /** Whether a member's grid is there, and takes this one's certificate: who refuses it says so at once. */
-    private boolean letsIn(GridListener listener, String host) {
-        try (SSLSocket socket = listener.dial(host, PORT, KNOCK_MILLIS)) {
-            try {
-                return socket.getInputStream().read() >= 0;
-            } catch (SocketTimeoutException waitsForUs) {
-                return true;
-            }
-        } catch (IOException e) {
-            return false;
-        }
+    /** The hosts of the other members, by name. */
+    private Collection<String> others() {
+        NavigableMap<String, String> others = new TreeMap<>(hosts);
+        others.remove(self);
+        return others.values();
     }
 
     /** @return false when it is closed */
@@ -237,82 +189,54 @@ final class IgniteGrid implements ComputeGrid {
         return now == null ? null : now.node();
     }
 
-    private Map<String, ClusterNode> nodes(@Nullable Ignite node) {
-        Map<String, ClusterNode> nodes = new TreeMap<>();
+    @Override
+    public List<String> present() {
+        Ignite node = ignite();
         try {
-            if (node != null) {
-                node.cluster()
-                        .nodes()
-                        .forEach(one -> nodes.put(one.consistentId().toString(), one));
-            }
+            return node == null
+                    ? List.of()
+                    : node.cluster().nodes().stream()
+                            .sorted(Comparator.comparingLong(ClusterNode::order))
+                            .map(one -> one.consistentId().toString())
+                            .filter(hosts::containsKey)
+                            .toList();
         } catch (IllegalStateException stopping) {
-            LOG.trace("The grid is just being left", stopping);
+            return List.of();
         }
-        nodes.keySet().retainAll(hosts.keySet());
-        return nodes;
     }
 
     @Override
-    public Set<String> present() {
-        Set<String> present = new TreeSet<>(nodes(ignite()).keySet());
-        present.add(self);
-        return present;
-    }
-
-    @Override
-    public CompletableFuture<byte[]> ask(String member, byte[] question, Duration limit) {
-        return reply(member, question, limit)
-                .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
-                .handle((reply, failure) -> {
-                    try {
-                        if (failure != null) {
-                            throw new IOException(
-                                    failure.getMessage() == null
-                                            ? "too late"
-                                            : failure.getMessage(),
-                                    failure);
-                        }
-                        return Question.answer(reply);
-                    } catch (IOException e) {
-                        throw new CompletionException(
-                                new IOException(
-                                        "Storage "
-                                                + member
-                                                + " has not answered: "
-                                                + e.getMessage(),
-                                        e));
-                    }
-                });
-    }
-
-    private CompletableFuture<byte[]> reply(String member, byte[] question, Duration limit) {
-        if (member.equals(self)) {
-            return new Question(question).answeredBy(answers);
+    public GridTask execute(TaskKind kind, byte[] order, Collection<String> members) {
+        GridTask task = new GridTask(members);
+        Ignite node = ignite();
+        if (node == null) {
+            task.fail("the grid node of storage " + self + " does not run");
+        } else if (order.length > MAX_BYTES) {
+            task.fail(order.length + " bytes are more than a grid carries");
+        } else {
+            // Ignite connects on the thread that asks, and waits for a member that stands still.
+            Thread.startVirtualThread(() -> run(node, new MemberTask(kind, task), order, task));
         }
-        CompletableFuture<byte[]> reply = new CompletableFuture<>();
-        // Ignite connects on the thread that asks, and waits for a member that stands still.
-        Thread.startVirtualThread(() -> {
-            try {
-                Ignite node = ignite();
-                ClusterNode there = nodes(node).get(member);
-                if (node == null || there == null) {
-                    throw new IOException(
-                            "it is not in the grid; are ports "
-                                    + PORT
-                                    + " and "
-                                    + (PORT + 1)
-                                    + " open?");
-                }
-                reply.complete(
-                        node.compute(node.cluster().forNode(there))
-                                .withNoFailover()
-                                .withTimeout(limit.toMillis())
-                                .call(new Question(Question.requireSmall(question))));
-            } catch (IOException | RuntimeException e) {
-                reply.completeExceptionally(e);
-            }
-        });
-        return reply;
+        return task;
+    }
+
+    private static void run(Ignite node, MemberTask mapper, byte[] order, GridTask task) {
+        try {
+            ComputeTaskFuture<Boolean> running = node.compute().executeAsync(mapper, order);
+            task.onCancel(() -> Thread.startVirtualThread(() -> cancel(running)));
+            var _ = running.get();
+            task.fail("the task has ended without it");
+        } catch (RuntimeException e) {
+            task.fail(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static void cancel(ComputeTaskFuture<Boolean> running) {
+        try {
+            var _ = running.cancel();
+        } catch (RuntimeException e) {
+            LOG.debug("The task ends with its node", e);
+        }
     }
 
     @Override

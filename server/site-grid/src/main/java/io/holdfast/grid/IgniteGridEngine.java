@@ -12,9 +12,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.ignite.cache.affinity.rendezvous.RendezvousAffinityFunction;
 import org.apache.ignite.cluster.ClusterNode;
-import org.apache.ignite.internal.cluster.DetachedClusterNode;
 
-/** The grid engine based on Apache Ignite: rendezvous hashing assigns partitions, and the compute grid runs queries. */
+/** The grid engine based on Apache Ignite: rendezvous hashing assigns partitions, and the compute grid runs tasks. */
 public final class IgniteGridEngine implements GridEngine {
     /** For the service loader. */
     public IgniteGridEngine() {
@@ -46,11 +45,7 @@ public final class IgniteGridEngine implements GridEngine {
     static List<List<Integer>> rankings(List<String> names) {
         RendezvousAffinityFunction affinity =
                 new RendezvousAffinityFunction(false, PoolMap.PARTITIONS);
-        List<ClusterNode> nodes =
-                names.stream()
-                        .sorted()
-                        .<ClusterNode>map(name -> new DetachedClusterNode(name, Map.of()))
-                        .toList();
+        List<ClusterNode> nodes = names.stream().sorted().<ClusterNode>map(NamedNode::new).toList();
         return IntStream.range(0, PoolMap.PARTITIONS)
                 .mapToObj(partition ->
                         affinity.assignPartition(partition, nodes, nodes.size() - 1, null).stream()
@@ -64,9 +59,8 @@ public final class IgniteGridEngine implements GridEngine {
             TlsMaterial storage,
             Map<String, String> hosts,
             Path work,
-            ComputeGrid.Answers answers,
+            ComputeGrid.Worker worker,
             SecurityAlarmSink alarms) {
-        return new IgniteGrid(storage, hosts, work, answers, alarms, IgniteGrid.START_LOOKS)
-                .start();
+        return new IgniteGrid(storage, hosts, work, worker, alarms).start();
     }
 }

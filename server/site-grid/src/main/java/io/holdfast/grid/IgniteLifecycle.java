@@ -21,21 +21,21 @@ final class IgniteLifecycle implements AutoCloseable {
     private volatile @Nullable Ignite node;
 
     IgniteLifecycle(
-            IgniteConfiguration settings, ComputeGrid.Answers answers, Consumer<String> failed) {
+            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> failed) {
         thread =
                 Thread.ofPlatform()
                         .name("grid-node")
                         .daemon()
-                        .start(() -> run(settings, answers, failed));
+                        .start(() -> run(settings, worker, failed));
     }
 
     private void run(
-            IgniteConfiguration settings, ComputeGrid.Answers answers, Consumer<String> failed) {
+            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> failed) {
         try (Ignite started = Ignition.start(settings)) {
-            started.cluster().nodeLocalMap().put(Question.ANSWERS, answers);
+            started.cluster().nodeLocalMap().put(MemberJob.WORKER, worker);
             node = started;
             over.await();
-        } catch (InterruptedException | RuntimeException e) {
+        } catch (InterruptedException | RuntimeException | LinkageError e) {
             Throwable cause = e;
             while (cause.getCause() != null) {
                 cause = cause.getCause();
@@ -58,7 +58,7 @@ final class IgniteLifecycle implements AutoCloseable {
         }
         try {
             if (!thread.join(STOP)) {
-                LOG.warn("The grid's node has not stopped yet. Its ports are closed all the same");
+                LOG.warn("The grid's node has not stopped yet");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

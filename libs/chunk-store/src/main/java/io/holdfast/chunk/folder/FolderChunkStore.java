@@ -434,6 +434,11 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
+    public GcProgress collecting() {
+        return collector.progress.now();
+    }
+
+    @Override
     public GcStatus collected() {
         return collector.collected();
     }

@@ -84,6 +84,8 @@ final class FolderGcExecutor {
     /** What the fossils of each run were when they were last counted. Between two marks they only get fewer. */
     private Map<Long, CollectableStore.Count> counted = new ConcurrentHashMap<>();
 
+    final GcProgressCounter progress = new GcProgressCounter();
+
     private GcState state;
     private boolean working;
     private long deletedFrames;
@@ -206,7 +208,12 @@ final class FolderGcExecutor {
         pieces.andNot(reached);
         try {
             DamageRetention damage = new DamageRetention(index, reached, expired);
-            ReachableFrames.Graph graph = n -> children(n, damage::needed);
+            ReachableFrames.Graph graph =
+                    n -> {
+                        progress.step();
+                        return children(n, damage::needed);
+                    };
+            progress.reset(end);
             PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
             for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
                 ChunkIndex.Located at = index.get(n);
@@ -520,8 +527,10 @@ final class FolderGcExecutor {
         } finally {
             index.keepUp();
         }
+        progress.reset(rewritten.size());
         for (int pack : rewritten) {
             reclaim(indexOf(pack));
+            progress.step();
         }
     }
 
@@ -680,5 +689,6 @@ final class FolderGcExecutor {
 
     private synchronized void endWork() {
         working = false;
+        progress.reset(0);
     }
 }

@@ -55,6 +55,17 @@ public interface CollectableStore extends ChunkStore {
     /** What the collector knows now. Goes through all that waits for deletion. */
     GcStatus collected();
 
+    /** How far the mark or sweep is that runs. Waits for nothing. */
+    GcProgress collecting();
+
+    /**
+     * How far a mark or sweep is. A mark counts the frames it has reached, and ends early where there is garbage; a sweep counts the
+     * packs it has rewritten.
+     *
+     * @param total 0 while it is not known
+     */
+    record GcProgress(long done, long total) {}
+
     /**
      * Explains why each byte of the store's files is kept or deleted. Reads every node; changes nothing. What is written, deleted
      * or replaced meanwhile may be counted as it was before or after.

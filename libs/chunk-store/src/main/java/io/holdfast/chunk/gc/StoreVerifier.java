@@ -116,6 +116,11 @@ public final class StoreVerifier implements AutoCloseable {
         return Optional.of(run.progress());
     }
 
+    /** How far the run is that is in progress. */
+    public synchronized Optional<Progress> running() {
+        return Optional.ofNullable(current).map(Run::progress).filter(now -> !now.ended());
+    }
+
     @Override
     public void close() {
         Run run;

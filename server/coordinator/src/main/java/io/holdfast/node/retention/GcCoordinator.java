@@ -77,6 +77,8 @@ public final class GcCoordinator {
     private List<Number> lastWaited = List.of();
     private volatile Waits waits = new Waits(0, List.of());
 
+    private record Due(Endpoint name, GcScheduler.Step step) {}
+
     private record Waits(long atMicros, List<Fact> facts) {}
 
     public GcCoordinator(
@@ -226,13 +228,22 @@ public final class GcCoordinator {
         settle(lookup, seen, ending);
         OptionalLong skew = standings.skew(lookup.state(), seen);
         waits = new Waits(collectors.nowMicros(), waits(lookup, seen));
+        // The members of a pool for which the same step is due take it together, as one task.
+        Map<Due, List<StoreGcClients.Store>> due = new LinkedHashMap<>();
         for (Response store : seen) {
             if (store.reachable()) {
                 collectors.endSessions(lookup, store);
             }
             if (store.reachable() && skew.isPresent() && guard.pause().isZero()) {
-                collect(lookup, store, skew.getAsLong(), now);
+                due.computeIfAbsent(
+                                new Due(store.store().name(), step(lookup, store, now)),
+                                _ -> new ArrayList<>())
+                        .add(store.store());
             }
+        }
+        for (var stores : due.entrySet()) {
+            StoreGcDriver.give(
+                    stores.getKey().step(), now, orders(stores.getValue(), skew.orElseThrow()));
         }
         return look(headers(ending));
     }
@@ -321,8 +332,7 @@ public final class GcCoordinator {
                 || log.awaitProtected(index, ACKNOWLEDGED);
     }
 
-    private void collect(StateQueries lookup, Response seen, long skew, boolean now)
-            throws InterruptedException {
+    private GcScheduler.Step step(StateQueries lookup, Response seen, boolean now) {
         CollectorStatusReply status = seen.status().orElseThrow();
         StoreGcClients.Store store = seen.store();
         ClusterState state = lookup.state();
@@ -342,15 +352,18 @@ public final class GcCoordinator {
                                 last(state, store, GcRun.Work.MARK),
                                 last(state, store, concerned));
         if (frozen && concerned && !GcScheduler.leavesRoom(status.getRunsCount())) {
-            return;
+            return GcScheduler.Step.NOTHING;
         }
-        if (step != GcScheduler.Step.SWEEP || now || !frozen) {
-            StoreGcDriver.give(step, now, orders(store, skew));
-        }
+        return step != GcScheduler.Step.SWEEP || now || !frozen ? step : GcScheduler.Step.NOTHING;
     }
 
-    private StoreGcDriver.Orders orders(StoreGcClients.Store store, long skew) {
+    /** @param stores of one name and site, so that the same is known of each */
+    private StoreGcDriver.Orders orders(List<StoreGcClients.Store> stores, long skew) {
+        StoreGcClients.Store store = stores.getFirst();
         return new StoreGcDriver.Orders() {
+            // After a mark, those at which it was done.
+            private List<StoreGcClients.Store> toSweep = stores;
+
             @Override
             public Optional<StoreGcDriver.Known> ask() throws InterruptedException {
                 StateQueries now = StateQueries.in(log.state());
@@ -365,15 +378,13 @@ public final class GcCoordinator {
 
             @Override
             public boolean mark(StoreGcDriver.Known known) throws InterruptedException {
-                return collectors
-                        .mark(store, known.skewMillis(), known.expired())
-                        .outcome()
-                        .equals("DONE");
+                toSweep = collectors.mark(stores, known.skewMillis(), known.expired());
+                return !toSweep.isEmpty();
             }
 
             @Override
             public void sweep(StoreGcDriver.Known known) throws InterruptedException {
-                var _ = collectors.sweep(store, known.skewMillis(), known.standing());
+                collectors.sweep(toSweep, known.skewMillis(), known.standing());
             }
         };
     }

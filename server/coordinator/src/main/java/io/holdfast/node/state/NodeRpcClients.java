@@ -34,6 +34,7 @@ import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.storage.client.StoredPiece;
 import io.holdfast.storage.service.GcClient;
+import io.holdfast.storage.service.PoolTaskClient;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.GrpcTls;
@@ -47,6 +48,7 @@ import java.net.Socket;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -248,6 +250,17 @@ public final class NodeRpcClients implements AutoCloseable {
                 channel(endpoint, PeerIdentity.STORAGE),
                 this::context,
                 StorageClient.Options.DEFAULT);
+    }
+
+    /** For one task of the pool that these stores are members of; if they are of none, it runs nothing. */
+    public PoolTaskClient poolTask(Collection<Endpoint> stores) {
+        List<PoolMap.Member> members =
+                PoolQueries.of(record.get()).stream()
+                        .filter(pool -> pool.members().size() > 1)
+                        .flatMap(pool -> pool.members().stream())
+                        .filter(member -> stores.contains(member.endpoint()))
+                        .toList();
+        return new PoolTaskClient(members, at -> channel(at, PeerIdentity.STORAGE), this::context);
     }
 
     public GcClient collector(Endpoint endpoint) {

@@ -123,9 +123,10 @@ public final class PoolMemberRunner
         this.grid =
                 new PoolGridMembership(
                         tls.identity().id(),
-                        rebalancer::standing,
-                        (hosts, answers) ->
-                                GridEngine.load().start(tls, hosts, work, answers, alarms));
+                        rebalancer,
+                        (hosts, worker) ->
+                                GridEngine.load().start(tls, hosts, work, worker, alarms),
+                        System::nanoTime);
         store.poolWith(rebalancer);
     }
 
@@ -148,10 +149,9 @@ public final class PoolMemberRunner
         budgets = client -> storage.budgets().of(client.toString());
     }
 
-    /** Begins to level, if the cluster state has a pool for it by now; has a grid while that changes. */
+    /** Joins the grid, if the cluster state has a pool for it by now. */
     public void follow(IdleBackoff backoff) {
-        rebalancer.follow(() -> backoff.isCalm() ? CALM : BUSY);
-        grid.follow(pool());
+        grid.follow(() -> backoff.isCalm() ? CALM : BUSY);
     }
 
     /** The same, with what keeps the pool's members from sweeping. */

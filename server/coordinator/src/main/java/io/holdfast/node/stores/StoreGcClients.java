@@ -3,6 +3,8 @@ package io.holdfast.node.stores;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.agent.proto.v1.PoolTaskRequest;
+import io.holdfast.agent.proto.v1.SweepRequest;
 import io.holdfast.chunk.BrokenBackups;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobPieces;
@@ -24,6 +26,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.GcClient;
 import io.holdfast.storage.service.GcService;
+import io.holdfast.storage.service.PoolTaskClient;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
@@ -36,14 +39,17 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -281,34 +287,81 @@ public final class StoreGcClients {
 
     // ---------------------------------------------------------------- orders
 
-    /** Marks a store, and waits for its end. */
-    public GcRun mark(Store store, long skewMillis, Collection<ChunkId> expired)
+    /** Marks the stores of one name, and waits for the end. @return those at which it was done */
+    public List<Store> mark(List<Store> stores, long skewMillis, Collection<ChunkId> expired)
             throws InterruptedException {
+        EndedJobPieces ended = ended(log.state(), nowMicros());
         return work(
-                store,
+                stores,
                 GcRun.Work.MARK,
-                (client, run) ->
-                        client.mark(
-                                run, order(skewMillis), expired, ended(log.state(), nowMicros())));
+                task -> task.setMark(GcClient.markOrder(order(skewMillis), expired, ended)),
+                (client, run) -> client.mark(run, order(skewMillis), expired, ended));
     }
 
-    /** Sweeps a store, and waits for its end. */
-    public GcRun sweep(Store store, long skewMillis, GcStanding standing)
+    /** Sweeps the stores of one name, and waits for the end. */
+    public void sweep(List<Store> stores, long skewMillis, GcStanding standing)
             throws InterruptedException {
-        return work(
-                store,
-                GcRun.Work.SWEEP,
-                (client, run) -> client.sweep(run, order(skewMillis), standing));
+        var _ =
+                work(
+                        stores,
+                        GcRun.Work.SWEEP,
+                        task ->
+                                task.setSweep(
+                                        SweepRequest.newBuilder()
+                                                .setOrder(order(skewMillis))
+                                                .setStanding(standing)),
+                        (client, run) -> client.sweep(run, order(skewMillis), standing));
     }
 
     private interface Order {
         Optional<GcClient.Work> give(GcClient client, UUID run) throws RemoteException;
     }
 
-    private GcRun work(Store store, GcRun.Work work, Order order) throws InterruptedException {
-        UUID run = UUID.randomUUID();
-        log.submit(new StateCommand.GcBegin(run, store.recorded(), store.site(), work, self), run);
-        GcClient.Work done = brief(await(store, run, order));
+    /** Gives an order as a task of the stores' grid, and directly to those that the grid does not reach. */
+    private List<Store> work(
+            List<Store> stores,
+            GcRun.Work work,
+            UnaryOperator<PoolTaskRequest.Builder> asTask,
+            Order direct)
+            throws InterruptedException {
+        Map<Endpoint, UUID> runs = new HashMap<>();
+        for (Store store : stores) {
+            UUID run = UUID.randomUUID();
+            log.submit(
+                    new StateCommand.GcBegin(run, store.recorded(), store.site(), work, self), run);
+            runs.put(store.endpoint(), run);
+        }
+        PoolTaskClient task =
+                peers.poolTask(runs.keySet())
+                        .begin(UUID.randomUUID(), asTask.apply(PoolTaskRequest.newBuilder()), runs);
+        List<Callable<GcClient.Work>> jobs = new ArrayList<>();
+        for (Store store : stores) {
+            Order order =
+                    task.runsAt(store.endpoint())
+                            ? (_, _) -> task.collected(store.endpoint())
+                            : direct;
+            jobs.add(() -> await(store, Objects.requireNonNull(runs.get(store.endpoint())), order));
+        }
+        List<Store> done = new ArrayList<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<GcClient.Work>> ends = threads.invokeAll(jobs);
+            for (int i = 0; i < stores.size(); i++) {
+                Store store = stores.get(i);
+                GcClient.Work end = brief(ends.get(i).get());
+                record(store, work, Objects.requireNonNull(runs.get(store.endpoint())), end);
+                if (end.outcome().equals("DONE")) {
+                    done.add(store);
+                }
+            }
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException known
+                    ? known
+                    : new IllegalStateException(e);
+        }
+        return done;
+    }
+
+    private void record(Store store, GcRun.Work work, UUID run, GcClient.Work done) {
         log.submit(
                 new StateCommand.GcEnd(
                         run, done.outcome(), done.reasons(), done.frames(), done.bytes()));
@@ -320,10 +373,6 @@ public final class StoreGcClients {
                 done.frames(),
                 done.bytes(),
                 done.reasons());
-        return log.state().gcRuns().stream()
-                .filter(r -> r.id().equals(run))
-                .findFirst()
-                .orElseThrow(() -> new IllegalStateException("run " + run + " is not kept"));
     }
 
     /** What goes into the cluster state: one stolen storage must not fill the log, the disks and the memory of all nodes. */

@@ -75,6 +75,7 @@ public final class StoreRepairService implements AutoCloseable {
                                 .orElse(StoreScrubber.Options.DEFAULT),
                         clock);
         scrub.excuses(member::unendable);
+        member.grid().scrubs(scrub);
         this.verifier =
                 new StoreVerifier(
                         store,

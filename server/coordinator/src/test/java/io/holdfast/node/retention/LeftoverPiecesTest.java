@@ -100,9 +100,9 @@ class LeftoverPiecesTest {
                                     0,
                                     calm)
                             .expired();
-            assertThat(collectors.mark(store, 0, expired).outcome()).isEqualTo("DONE");
-            assertThat(collectors.mark(store, 0, expired).outcome()).isEqualTo("DONE");
-            var _ = collectors.sweep(store, 0, calm);
+            assertThat(collectors.mark(List.of(store), 0, expired)).containsExactly(store);
+            assertThat(collectors.mark(List.of(store), 0, expired)).containsExactly(store);
+            collectors.sweep(List.of(store), 0, calm);
         }
     }
 

@@ -23,7 +23,7 @@ public interface GridEngine {
             TlsMaterial storage,
             Map<String, String> hosts,
             Path work,
-            ComputeGrid.Answers answers,
+            ComputeGrid.Worker worker,
             SecurityAlarmSink alarms);
 
     /** Loads the engine, the first time. @throws IOException when it is not installed */

@@ -138,20 +138,30 @@ public final class GcClient {
                 .toList();
     }
 
+    /** An order to mark, without context and run. */
+    public static MarkRequest markOrder(
+            GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended) {
+        return MarkRequest.newBuilder()
+                .setOrder(order)
+                .setExpired(WireCodec.bytes(List.copyOf(expired)))
+                .addAllEnded(proto(ended))
+                .addAllRevoked(revoked(ended))
+                .build();
+    }
+
     /** Orders a mark. @return how it ended; empty when it is in progress */
     public Optional<Work> mark(
             UUID run, GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended)
             throws RemoteException {
         MarkRequest request =
-                MarkRequest.newBuilder()
+                markOrder(order, expired, ended).toBuilder()
                         .setContext(contexts.get())
                         .setRun(WireCodec.bytes(run))
-                        .setOrder(order)
-                        .setExpired(WireCodec.bytes(List.copyOf(expired)))
-                        .addAllEnded(proto(ended))
-                        .addAllRevoked(revoked(ended))
                         .build();
-        CollectReply reply = call(() -> stub(CALL).mark(request));
+        return work(call(() -> stub(CALL).mark(request)));
+    }
+
+    static Optional<Work> work(CollectReply reply) throws RemoteException {
         return read(() -> Work.of(reply.getWork()));
     }
 
@@ -165,8 +175,7 @@ public final class GcClient {
                         .setOrder(order)
                         .setStanding(standing)
                         .build();
-        CollectReply reply = call(() -> stub(CALL).sweep(request));
-        return read(() -> Work.of(reply.getWork()));
+        return work(call(() -> stub(CALL).sweep(request)));
     }
 
     /**
@@ -184,7 +193,10 @@ public final class GcClient {
                         .setPieces(WireCodec.bytes(pieces))
                         .setHeals(heals)
                         .build();
-        VerifyReply reply = call(() -> stub(CALL).verify(request));
+        return progress(call(() -> stub(CALL).verify(request)));
+    }
+
+    static StoreVerifier.Progress progress(VerifyReply reply) throws RemoteException {
         return read(() ->
                 new StoreVerifier.Progress(
                         reply.getEnded(),

@@ -1,5 +1,7 @@
 package io.holdfast.storage.service;
 
+import com.google.common.collect.EvictingQueue;
+import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.CollectReply;
@@ -10,6 +12,7 @@ import io.holdfast.agent.proto.v1.CollectorStatusRequest;
 import io.holdfast.agent.proto.v1.EndJobsReply;
 import io.holdfast.agent.proto.v1.EndJobsRequest;
 import io.holdfast.agent.proto.v1.EndedJob;
+import io.holdfast.agent.proto.v1.EpochNamespace;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.ExplainGroup;
 import io.holdfast.agent.proto.v1.ExplainPiece;
@@ -20,8 +23,11 @@ import io.holdfast.agent.proto.v1.FateGroup;
 import io.holdfast.agent.proto.v1.FossilRun;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.agent.proto.v1.JobReport;
 import io.holdfast.agent.proto.v1.MarkRequest;
+import io.holdfast.agent.proto.v1.PoolTaskRequest;
 import io.holdfast.agent.proto.v1.RevokedClient;
+import io.holdfast.agent.proto.v1.RunningTask;
 import io.holdfast.agent.proto.v1.SweepRequest;
 import io.holdfast.agent.proto.v1.VerifyReply;
 import io.holdfast.agent.proto.v1.VerifyRequest;
@@ -37,6 +43,8 @@ import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
+import io.holdfast.storage.grid.ComputeGrid;
+import io.holdfast.storage.grid.TaskKind;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -47,18 +55,21 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -82,15 +93,25 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     private static final Duration CLOSING = Duration.ofSeconds(5);
     private static final int MAX_REASONS = 20;
 
+    /** So often a job reports its progress. */
+    private static final Duration REPORT = Duration.ofMillis(400);
+
+    private static final int MAX_REMEMBERED = 64;
+
     private final CollectableStore store;
     private final StoreVerifier verifier;
     private final JobsWithOpenSessions sessions;
     private final Semaphore explaining = new Semaphore(1);
     private final RequestContextCheck check;
+    private final UUID cluster;
     private final Function<Epoch, Local> local;
     private final InstantSource clock;
     private @Nullable Running running;
     private @Nullable CollectedWork last;
+
+    /** The newest runs. An order may come both directly and, late, through the grid. */
+    private final Queue<UUID> begun = EvictingQueue.create(MAX_REMEMBERED);
+
     private boolean markFailed;
     private boolean closed;
 
@@ -108,7 +129,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         }
     }
 
-    private record Running(UUID run, Thread thread, CountDownLatch ended) {}
+    private record Running(UUID run, TaskKind kind, Thread thread, CountDownLatch ended) {}
 
     private interface Work {
         CollectedWork run() throws IOException;
@@ -135,6 +156,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         this.verifier = verifier;
         this.sessions = sessions;
         this.check = new RequestContextCheck(cluster, guard, alarms);
+        this.cluster = cluster;
         this.local = local;
         this.clock = clock;
     }
@@ -226,12 +248,14 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 () -> {
                     Epoch epoch = check.accept(request.getContext()).epoch();
                     UUID run = WireCodec.uuid(request.getRun(), "run id");
-                    Set<ChunkId> expired =
-                            new HashSet<>(WireCodec.chunkIds(request.getExpired(), MAX_IDS));
-                    EndedJobPieces ended = ended(request.getEndedList(), request.getRevokedList());
-                    return work(
-                            run, () -> mark(run, order(epoch, request.getOrder()), expired, ended));
+                    return work(run, TaskKind.MARK, marking(run, epoch, request), PATIENCE);
                 });
+    }
+
+    private Work marking(UUID run, Epoch epoch, MarkRequest request) {
+        Set<ChunkId> expired = new HashSet<>(WireCodec.chunkIds(request.getExpired(), MAX_IDS));
+        EndedJobPieces ended = ended(request.getEndedList(), request.getRevokedList());
+        return () -> mark(run, order(epoch, request.getOrder()), expired, ended);
     }
 
     @Override
@@ -241,14 +265,82 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 () -> {
                     Epoch epoch = check.accept(request.getContext()).epoch();
                     UUID run = WireCodec.uuid(request.getRun(), "run id");
-                    return work(
-                            run,
-                            () ->
-                                    sweep(
-                                            run,
-                                            order(epoch, request.getOrder()),
-                                            standing(epoch, request.getStanding())));
+                    return work(run, TaskKind.SWEEP, sweeping(run, epoch, request), PATIENCE);
                 });
+    }
+
+    private Work sweeping(UUID run, Epoch epoch, SweepRequest request) {
+        return () ->
+                sweep(
+                        run,
+                        order(epoch, request.getOrder()),
+                        standing(epoch, request.getStanding()));
+    }
+
+    /**
+     * Does this store's part of a {@link PoolTaskRequest} that has come through its pool's grid, until that ends or nobody waits for
+     * it. Only nodes announce epochs, so the order must be of the very epoch that is obeyed here.
+     *
+     * @param self this member's id
+     * @return a {@link JobReport}, as are its reports
+     */
+    public byte[] job(String self, byte[] order, ComputeGrid.Progress progress) throws IOException {
+        PoolTaskRequest request = PoolTaskRequest.parseFrom(order);
+        RequestContextCheck.requireFitting(
+                request.getContext(), cluster, EpochNamespace.PRODUCTION);
+        Epoch epoch = Epoch.decode(request.getContext().getEpoch());
+        if (!epoch.equals(check.maxEpoch())) {
+            throw new IOException(
+                    "its order is of epoch "
+                            + epoch
+                            + ", and "
+                            + check.maxEpoch()
+                            + " is obeyed here");
+        }
+        UUID run = WireCodec.uuid(request.getRunsOrDefault(self, ByteString.EMPTY), "run id");
+        Function<Duration, JobReport> step =
+                switch (request.getOrderCase()) {
+                    case MARK ->
+                            collecting(run, TaskKind.MARK, marking(run, epoch, request.getMark()));
+                    case SWEEP ->
+                            collecting(
+                                    run, TaskKind.SWEEP, sweeping(run, epoch, request.getSweep()));
+                    case VERIFY ->
+                            pause -> {
+                                LockSupport.parkNanos(pause.toNanos());
+                                return JobReport.newBuilder()
+                                        .setVerify(verify(run, request.getVerify()))
+                                        .build();
+                            };
+                    case ORDER_NOT_SET -> throw new IOException("its order is empty");
+                };
+        JobReport now = step.apply(Duration.ZERO);
+        while (now.hasVerify() ? !now.getVerify().getEnded() : now.getCollect().getUnderWay()) {
+            if (!progress.report(now.toByteArray())) {
+                throw new IOException("nobody waits for it any more");
+            }
+            now = step.apply(REPORT);
+        }
+        return now.toByteArray();
+    }
+
+    private Function<Duration, JobReport> collecting(UUID run, TaskKind kind, Work work) {
+        return patience ->
+                JobReport.newBuilder().setCollect(work(run, kind, work, patience)).build();
+    }
+
+    /** The mark or sweep, and the verification, that are in progress. */
+    public List<RunningTask> running() {
+        List<RunningTask> tasks = new ArrayList<>();
+        synchronized (this) {
+            if (running != null) {
+                CollectableStore.GcProgress now = store.collecting();
+                tasks.add(running.kind().at(now.done(), now.total()));
+            }
+        }
+        verifier.running()
+                .ifPresent(now -> tasks.add(TaskKind.VERIFY.at(now.bytes(), now.allBytes())));
+        return tasks;
     }
 
     private static EndedJobPieces ended(List<EndedJob> jobs, List<RevokedClient> revoked) {
@@ -345,7 +437,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     }
 
     /** Runs an order unless it was run before; waits a while for its end. */
-    private CollectReply work(UUID run, Work work) {
+    private CollectReply work(UUID run, TaskKind kind, Work work, Duration patience) {
         Running mine;
         synchronized (this) {
             CollectedWork before = last;
@@ -362,11 +454,17 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                         "Try again when it has ended",
                         null);
             }
+            if (now == null && begun.contains(run)) {
+                throw RpcErrors.refused(
+                        "Mark or sweep " + run + " has ended, and another since", "");
+            }
             if (now == null) {
+                begun.add(run);
                 CountDownLatch ended = new CountDownLatch(1);
                 now =
                         new Running(
                                 run,
+                                kind,
                                 Thread.ofPlatform()
                                         .daemon()
                                         .name("collector")
@@ -378,7 +476,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             mine = now;
         }
         try {
-            if (mine.ended().await(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (mine.ended().await(patience.toMillis(), TimeUnit.MILLISECONDS)) {
                 synchronized (this) {
                     CollectedWork done = last;
                     if (done != null && done.getRun().equals(WireCodec.bytes(run))) {
@@ -415,29 +513,32 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 replies,
                 () -> {
                     var _ = check.acceptStale(request.getContext());
-                    StoreVerifier.Progress now =
-                            verifier.verify(
-                                            WireCodec.uuid(request.getRun(), "run id"),
-                                            WireCodec.chunkIds(
-                                                    request.getPieces(), GcClient.MAX_VERIFIED),
-                                            request.getHeals())
-                                    .orElseThrow(() ->
-                                            RpcErrors.status(
-                                                    ErrorDetail.Code.UNAVAILABLE,
-                                                    "Another verification is in progress at this storage",
-                                                    "Try again when it has ended; it ends automatically a minute after its command did",
-                                                    null));
-                    return VerifyReply.newBuilder()
-                            .setEnded(now.ended())
-                            .setFrames(now.frames())
-                            .setBytes(now.bytes())
-                            .setAllBytes(now.allBytes())
-                            .setFound(now.found())
-                            .setLeft(now.left())
-                            .setPieces(WireCodec.bytes(now.pieces()))
-                            .setProblem(now.problem())
-                            .build();
+                    return verify(WireCodec.uuid(request.getRun(), "run id"), request);
                 });
+    }
+
+    private VerifyReply verify(UUID run, VerifyRequest request) {
+        StoreVerifier.Progress now =
+                verifier.verify(
+                                run,
+                                WireCodec.chunkIds(request.getPieces(), GcClient.MAX_VERIFIED),
+                                request.getHeals())
+                        .orElseThrow(() ->
+                                RpcErrors.status(
+                                        ErrorDetail.Code.UNAVAILABLE,
+                                        "Another verification is in progress at this storage",
+                                        "Try again when it has ended; it ends automatically a minute after its command did",
+                                        null));
+        return VerifyReply.newBuilder()
+                .setEnded(now.ended())
+                .setFrames(now.frames())
+                .setBytes(now.bytes())
+                .setAllBytes(now.allBytes())
+                .setFound(now.found())
+                .setLeft(now.left())
+                .setPieces(WireCodec.bytes(now.pieces()))
+                .setProblem(now.problem())
+                .build();
     }
 
     // ---- why

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
+import io.holdfast.agent.proto.v1.CollectorGrpc;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.ExplainReply;
 import io.holdfast.agent.proto.v1.ExplainRequest;
 import io.holdfast.agent.proto.v1.FateGroup;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.agent.proto.v1.PoolTaskRequest;
+import io.holdfast.agent.proto.v1.SweepRequest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.FrameRepairer;
@@ -21,9 +24,13 @@ import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.grid.GridTask;
+import io.holdfast.storage.grid.TaskKind;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.GrpcTls;
@@ -32,12 +39,14 @@ import io.holdfast.transport.tls.TestPki;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,9 +54,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Orders over the wire, to a folder whose collector has no grace. */
@@ -69,6 +80,7 @@ class GcServiceTest {
     private FolderChunkStore store;
     private GrpcServerHost host;
     private GcClient leader;
+    private GcService collector;
 
     @BeforeEach
     void start() throws Exception {
@@ -90,7 +102,7 @@ class GcServiceTest {
         StorageService storage =
                 new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY_TOLD);
         open.add(storage);
-        GcService collector =
+        collector =
                 new GcService(
                         store,
                         verifier,
@@ -106,6 +118,11 @@ class GcServiceTest {
                         .listen(new InetSocketAddress("127.0.0.1", 0))
                         .service(collector, GcService.ROLES)
                         .service(storage, StorageService.ROLES)
+                        .service(
+                                new PoolTaskService(
+                                        this::execute,
+                                        new RequestContextCheck(PKI.cluster, guard, NOBODY_TOLD)),
+                                PoolTaskService.ROLES)
                         .start();
         open.add(host::abort);
         leader = new GcClient(channel(PeerIdentity.NODE), this::context);
@@ -116,9 +133,13 @@ class GcServiceTest {
     }
 
     private ManagedChannel channel(String role) {
+        return channel(role, host);
+    }
+
+    private ManagedChannel channel(String role, GrpcServerHost to) {
         ManagedChannel channel =
                 GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
+                        Endpoint.of("127.0.0.1", to.port()),
                         PKI.member(role, "x"),
                         Set.of(PeerIdentity.STORAGE));
         open.add(channel::shutdownNow);
@@ -161,6 +182,129 @@ class GcServiceTest {
 
     private GcClient.Work sweep(GcStanding standing) throws Exception {
         return leader.sweep(UUID.randomUUID(), order(), standing).orElseThrow();
+    }
+
+    /** A grid of this storage alone. */
+    private GridTask execute(TaskKind kind, byte[] order, Collection<String> members) {
+        GridTask task = new GridTask(members);
+        members.stream()
+                .filter(one -> !one.equals("s1"))
+                .forEach(one -> task.fail(one, "it is not in the grid"));
+        Thread.startVirtualThread(() -> {
+            try {
+                task.result("s1")
+                        .complete(
+                                collector.job(
+                                        "s1",
+                                        order,
+                                        soFar -> {
+                                            task.reported("s1", soFar);
+                                            return true;
+                                        }));
+            } catch (IOException | RuntimeException e) {
+                task.fail("s1", e.toString());
+            }
+        });
+        return task;
+    }
+
+    private static final Endpoint HERE = Endpoint.of("s1.example", 6543);
+    private static final Endpoint AWAY = Endpoint.of("s0.example", 6543);
+
+    /** Its first member knows no tasks, as one of 0.2. */
+    private PoolTaskClient task(String role) throws Exception {
+        GrpcServerHost old =
+                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE, "s0"))
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .service(new CollectorGrpc.CollectorImplBase() {}, GcService.ROLES)
+                        .start();
+        open.add(old::abort);
+        Map<Endpoint, ManagedChannel> channels =
+                Map.of(AWAY, channel(role, old), HERE, channel(role));
+        return new PoolTaskClient(
+                List.of(new PoolMap.Member("s0", AWAY), new PoolMap.Member("s1", HERE)),
+                channels::get,
+                this::context);
+    }
+
+    private static PoolTaskRequest.Builder markTask(ChunkId expired) {
+        return PoolTaskRequest.newBuilder()
+                .setMark(GcClient.markOrder(order(), Set.of(expired), EndedJobPieces.NONE));
+    }
+
+    private GcClient.Work asTask(PoolTaskRequest.Builder order) throws Exception {
+        UUID id = UUID.randomUUID();
+        UUID run = UUID.randomUUID();
+        PoolTaskClient task = task(PeerIdentity.NODE);
+        do {
+            task.begin(id, order, Map.of(HERE, run));
+        } while (!task.runsAt(HERE));
+        assertThat(task.runsAt(AWAY)).isFalse();
+        assertThat(task.collected(AWAY)).isEmpty();
+        GcClient.Work done = task.collected(HERE).orElseThrow();
+        assertThat(done.run()).isEqualTo(run);
+        return done;
+    }
+
+    @Test
+    @Timeout(120)
+    void ordersRunAsJobsUnderTheSameChecks() throws Exception {
+        ChunkId expired = put(1);
+        ChunkId kept = put(2);
+        assertThat(asTask(markTask(expired)).frames()).isEqualTo(7);
+        assertThat(asTask(markTask(expired)).outcome()).isEqualTo("DONE");
+        Supplier<PoolTaskRequest.Builder> sweep =
+                () ->
+                        PoolTaskRequest.newBuilder()
+                                .setSweep(
+                                        SweepRequest.newBuilder()
+                                                .setOrder(order())
+                                                .setStanding(CALM));
+        local.set(new GcService.Local(true, "STANDBY", Set.of("a rehearsal")));
+        assertThat(asTask(sweep.get()).reasons()).anyMatch(why -> why.contains("a rehearsal"));
+        assertThat(store.holds(expired)).isTrue();
+        local.set(new GcService.Local(true, "STANDBY", Set.of()));
+        assertThat(asTask(sweep.get()).frames()).isEqualTo(7);
+        assertThat(store.holds(expired)).isFalse();
+
+        pieces.addAll(List.of(kept, expired));
+        UUID run = UUID.randomUUID();
+        PoolTaskClient task = task(PeerIdentity.NODE);
+        while (task.verified(HERE).filter(StoreVerifier.Progress::ended).isEmpty()) {
+            task = task(PeerIdentity.NODE).verify(run, List.of(), false);
+        }
+        assertThat(task.verified(HERE).orElseThrow().pieces()).containsExactly(expired);
+        assertThat(task.verified(AWAY)).isEmpty();
+        assertThat(collector.running()).isEmpty();
+    }
+
+    @Test
+    void theGridBringsNeitherAnEpochNorAnOldOrderAndOnlyNodesBeginTasks() throws Exception {
+        ChunkId piece = put(1);
+        assertThat(
+                        task(PeerIdentity.STORAGE)
+                                .begin(UUID.randomUUID(), markTask(piece), Map.of())
+                                .runsAt(HERE))
+                .isFalse();
+
+        UUID run = UUID.randomUUID();
+        PoolTaskRequest.Builder job = markTask(piece).putRuns("s1", WireCodec.bytes(run));
+        byte[] ofNewEpoch =
+                job.setContext(WireCodec.context(PKI.cluster, TWO)).build().toByteArray();
+        assertThatThrownBy(() -> collector.job("s1", ofNewEpoch, _ -> true))
+                .hasMessageContaining("is obeyed here");
+        assertThat(leader.status(List.of()).hasLast()).isFalse();
+
+        var _ = leader.mark(run, order(), Set.of(), EndedJobPieces.NONE).orElseThrow();
+        var _ = mark(Set.of());
+        byte[] late = job.setContext(context()).build().toByteArray();
+        assertThatThrownBy(() -> collector.job("s1", late, _ -> true))
+                .hasMessageContaining("has ended");
+
+        epoch.set(TWO);
+        var _ = leader.status(List.of());
+        assertThatThrownBy(() -> collector.job("s1", late, _ -> true))
+                .hasMessageContaining("is obeyed here");
     }
 
     @Test

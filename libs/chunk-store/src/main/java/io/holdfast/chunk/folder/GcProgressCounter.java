@@ -1,0 +1,25 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.gc.CollectableStore;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Counts the steps of one mark or sweep at a time. One thread counts; any may read. */
+final class GcProgressCounter {
+    private final AtomicLong done = new AtomicLong();
+    private volatile long total;
+
+    /** Begins at none of so many steps; 0 when they are not known. */
+    void reset(long steps) {
+        done.set(0);
+        total = steps;
+    }
+
+    void step() {
+        done.lazySet(done.get() + 1);
+    }
+
+    CollectableStore.GcProgress now() {
+        long all = total;
+        return new CollectableStore.GcProgress(Math.min(done.get(), all), all);
+    }
+}

@@ -1,0 +1,66 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.storage.grid.ComputeGrid;
+import io.holdfast.storage.grid.GridTask;
+import io.holdfast.storage.grid.TaskKind;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/**
+ * Repeats one kind of task in a grid. Each job answers when its member's next one is due, so a member that works for hours holds up
+ * no other. Thread-safe.
+ */
+final class TaskSchedule {
+    private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
+
+    /** No member's answer keeps it from being asked for longer. */
+    private static final Duration LONGEST = Duration.ofMinutes(2);
+
+    private final TaskKind kind;
+    private final LongSupplier nanos;
+    private final Set<String> working = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> due = new ConcurrentHashMap<>();
+
+    TaskSchedule(TaskKind kind, LongSupplier nanos) {
+        this.kind = kind;
+        this.nanos = nanos;
+    }
+
+    /** What a job returns. */
+    static byte[] result(Duration untilDue) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(untilDue.toNanos()).array();
+    }
+
+    /** Begins one task for those of these members that are due and have no job. */
+    synchronized void run(ComputeGrid grid, List<String> members) {
+        long now = nanos.getAsLong();
+        List<String> ready =
+                members.stream()
+                        .filter(one ->
+                                !working.contains(one) && now - due.getOrDefault(one, now) >= 0)
+                        .toList();
+        if (ready.isEmpty()) {
+            return;
+        }
+        working.addAll(ready);
+        GridTask task = grid.execute(kind, new byte[0], ready);
+        for (String member : ready) {
+            var _ =
+                    task.result(member)
+                            .thenApply(result -> ByteBuffer.wrap(result).getLong())
+                            .exceptionally(_ -> AFTER_FAILURE.toNanos())
+                            .thenAccept(pause -> {
+                                due.put(
+                                        member,
+                                        nanos.getAsLong()
+                                                + Math.clamp(pause, 0, LONGEST.toNanos()));
+                                working.remove(member);
+                            });
+        }
+    }
+}

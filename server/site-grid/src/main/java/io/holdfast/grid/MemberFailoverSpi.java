@@ -1,0 +1,50 @@
+package io.holdfast.grid;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.ignite.Ignite;
+import org.apache.ignite.cluster.ClusterNode;
+import org.apache.ignite.compute.ComputeJobResult;
+import org.apache.ignite.spi.IgniteSpiAdapter;
+import org.apache.ignite.spi.IgniteSpiMultipleInstancesSupport;
+import org.apache.ignite.spi.failover.FailoverContext;
+import org.apache.ignite.spi.failover.FailoverSpi;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fails a job over to where its data is. Only one member has that, so a job that has lost it waits on the task's own node, and
+ * goes from there to the node with which the member returns.
+ */
+@IgniteSpiMultipleInstancesSupport(true)
+final class MemberFailoverSpi extends IgniteSpiAdapter implements FailoverSpi {
+    static final int MOST_MOVES = 6;
+    private static final String MOVES = "moves";
+
+    static Optional<ClusterNode> nodeOf(Ignite ignite, String member) {
+        return ignite.cluster().nodes().stream()
+                .filter(node -> member.equals(node.consistentId()))
+                .findFirst();
+    }
+
+    /** Counts a move. @return false when the job has had too many */
+    static boolean mayMove(ComputeJobResult failed) {
+        int moves = Objects.requireNonNullElse(failed.getJobContext().getAttribute(MOVES), 0);
+        failed.getJobContext().setAttribute(MOVES, moves + 1);
+        return moves < MOST_MOVES;
+    }
+
+    @Override
+    public ClusterNode failover(FailoverContext context, List<ClusterNode> topology) {
+        ComputeJobResult failed = context.getJobResult();
+        return nodeOf(ignite, failed.<MemberJob>getJob().member())
+                .filter(node -> !node.id().equals(failed.getNode().id()))
+                .orElseGet(() -> ignite.cluster().localNode());
+    }
+
+    @Override
+    public void spiStart(@Nullable String instance) {}
+
+    @Override
+    public void spiStop() {}
+}

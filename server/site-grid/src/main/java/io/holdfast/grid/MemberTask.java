@@ -1,0 +1,89 @@
+package io.holdfast.grid;
+
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.storage.grid.GridTask;
+import io.holdfast.storage.grid.TaskKind;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.ignite.IgniteException;
+import org.apache.ignite.cluster.ClusterNode;
+import org.apache.ignite.compute.ComputeJob;
+import org.apache.ignite.compute.ComputeJobResult;
+import org.apache.ignite.compute.ComputeJobResultPolicy;
+import org.apache.ignite.compute.ComputeTask;
+import org.apache.ignite.compute.ComputeTaskSession;
+import org.apache.ignite.compute.ComputeTaskSessionFullSupport;
+import org.apache.ignite.resources.TaskSessionResource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps an order to the members whose stores it concerns, and passes their jobs' progress and results on to a {@link GridTask}. It
+ * never leaves its node.
+ */
+@ComputeTaskSessionFullSupport
+@SuppressWarnings("NullAway.Init") // Ignite injects the session
+final class MemberTask implements ComputeTask<byte[], Boolean> {
+    private static final long serialVersionUID = 1;
+    private static final int MAX_REASON = 500;
+
+    private final TaskKind kind;
+    private final transient GridTask task;
+    @TaskSessionResource private transient ComputeTaskSession session;
+
+    MemberTask(TaskKind kind, GridTask task) {
+        this.kind = kind;
+        this.task = task;
+    }
+
+    @Override
+    public Map<? extends ComputeJob, ClusterNode> map(
+            List<ClusterNode> nodes, byte @Nullable [] order) {
+        session.addAttributeListener(
+                (key, value) -> {
+                    if (key instanceof String member
+                            && task.members().contains(member)
+                            && value instanceof byte[] soFar) {
+                        task.reported(member, soFar);
+                    }
+                },
+                false);
+        Map<MemberJob, ClusterNode> jobs = new HashMap<>();
+        for (String member : task.members()) {
+            nodes.stream()
+                    .filter(node -> member.equals(node.consistentId()))
+                    .findFirst()
+                    .ifPresentOrElse(
+                            node ->
+                                    jobs.put(
+                                            new MemberJob(
+                                                    member, kind, Objects.requireNonNull(order)),
+                                            node),
+                            () -> task.fail(member, "it is not in the grid"));
+        }
+        return jobs;
+    }
+
+    @Override
+    public ComputeJobResultPolicy result(ComputeJobResult result, List<ComputeJobResult> before) {
+        String member = result.<MemberJob>getJob().member();
+        IgniteException lost = result.getException();
+        if (lost != null && kind.failsOver() && MemberFailoverSpi.mayMove(result)) {
+            task.interrupted(member);
+            return ComputeJobResultPolicy.FAILOVER;
+        }
+        Object said = lost == null ? result.getData() : lost.getMessage();
+        if (said instanceof byte[] done) {
+            task.result(member).complete(done);
+        } else {
+            task.fail(member, LogSanitizer.of(String.valueOf(said), MAX_REASON));
+        }
+        return ComputeJobResultPolicy.WAIT;
+    }
+
+    @Override
+    public @Nullable Boolean reduce(List<ComputeJobResult> results) {
+        return true;
+    }
+}

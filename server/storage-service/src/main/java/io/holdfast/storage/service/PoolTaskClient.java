@@ -1,0 +1,130 @@
+package io.holdfast.storage.service;
+
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.JobReport;
+import io.holdfast.agent.proto.v1.PoolTaskRequest;
+import io.holdfast.agent.proto.v1.PoolTasksGrpc;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.VerifyRequest;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.gc.StoreVerifier;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's client for one task of a pool. It hands the order to the first member whose grid takes it. A store for which that
+ * grid does not answer must be asked directly: one outside the grid, one of 0.2, or one outside any pool. Blocking; thread-safe.
+ */
+public final class PoolTaskClient {
+    private static final Duration CALL = Duration.ofSeconds(4);
+
+    private final List<PoolMap.Member> members;
+    private final Function<Endpoint, Channel> channels;
+    private final Supplier<RequestContext> contexts;
+    private PoolTaskRequest asking = PoolTaskRequest.getDefaultInstance();
+    private @Nullable Channel master;
+    private Map<String, JobReport> jobs = Map.of();
+
+    /** @param members that get a job, by the map in the cluster state; none for a store that stands alone */
+    public PoolTaskClient(
+            List<PoolMap.Member> members,
+            Function<Endpoint, Channel> channels,
+            Supplier<RequestContext> contexts) {
+        this.members = List.copyOf(members);
+        this.channels = channels;
+        this.contexts = contexts;
+    }
+
+    /** Begins a verification, or asks how far it is. As {@link GcClient#verify}. @return this */
+    public PoolTaskClient verify(UUID run, List<ChunkId> pieces, boolean heals) {
+        VerifyRequest.Builder order =
+                VerifyRequest.newBuilder().setPieces(WireCodec.bytes(pieces)).setHeals(heals);
+        return begin(run, PoolTaskRequest.newBuilder().setVerify(order), Map.of());
+    }
+
+    /**
+     * Begins a task.
+     *
+     * @param runs the id under which each store does its part, where that is not the task's
+     * @return this
+     */
+    public synchronized PoolTaskClient begin(
+            UUID task, PoolTaskRequest.Builder order, Map<Endpoint, UUID> runs) {
+        asking =
+                PoolTaskRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setTask(WireCodec.bytes(task))
+                        .build();
+        members.forEach(one ->
+                order.putRuns(
+                        one.node(), WireCodec.bytes(runs.getOrDefault(one.endpoint(), task))));
+        PoolTaskRequest request = order.mergeFrom(asking).build();
+        for (int i = 0; i < members.size() && jobs.isEmpty(); i++) {
+            master = channels.apply(members.get(i).endpoint());
+            ask(request);
+        }
+        return this;
+    }
+
+    private void ask(PoolTaskRequest request) {
+        try {
+            jobs =
+                    PoolTasksGrpc.newBlockingStub(master)
+                            .withDeadlineAfter(CALL.toMillis(), TimeUnit.MILLISECONDS)
+                            .run(request)
+                            .getJobsMap();
+        } catch (StatusRuntimeException e) {
+            jobs = Map.of(); // asked directly, each store gives its own reason
+        }
+    }
+
+    private synchronized Optional<JobReport> report(Endpoint store) {
+        return members.stream()
+                .filter(member -> member.endpoint().equals(store))
+                .findFirst()
+                .map(member -> jobs.get(member.node()));
+    }
+
+    /** Whether a store was last seen to have its job. */
+    public boolean runsAt(Endpoint store) {
+        return report(store).isPresent();
+    }
+
+    /** How far a store's verification is; empty when the grid does not tell. */
+    public Optional<StoreVerifier.Progress> verified(Endpoint store) throws RemoteException {
+        Optional<JobReport> report = report(store).filter(JobReport::hasVerify);
+        return report.isEmpty()
+                ? Optional.empty()
+                : Optional.of(GcClient.progress(report.get().getVerify()));
+    }
+
+    /** Waits for the end of a store's mark or sweep. @return empty when the grid has lost sight of it */
+    public Optional<GcClient.Work> collected(Endpoint store) throws RemoteException {
+        while (!Thread.currentThread().isInterrupted()) {
+            synchronized (this) {
+                Optional<JobReport> report = report(store);
+                if (report.isEmpty()) {
+                    return Optional.empty();
+                }
+                if (!report.get().getCollect().getUnderWay()) {
+                    return GcClient.work(report.get().getCollect());
+                }
+                // Without the order: a member that has restarted must not begin it again.
+                ask(asking);
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,133 @@
+package io.holdfast.storage.service;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.JobReport;
+import io.holdfast.agent.proto.v1.PoolTaskReply;
+import io.holdfast.agent.proto.v1.PoolTaskRequest;
+import io.holdfast.agent.proto.v1.PoolTasksGrpc;
+import io.holdfast.storage.grid.GridTask;
+import io.holdfast.storage.grid.TaskKind;
+import io.holdfast.transport.auth.RequestContextCheck;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The gRPC service PoolTasks: runs an order of the leader as a task of this member's grid, and tells how far its jobs are. Each
+ * member judges the order as if the leader had given it directly ({@link GcService#job}). Thread-safe.
+ */
+public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
+    /** The roles to serve this to. */
+    public static final Set<String> ROLES = GcService.ROLES;
+
+    /** How long an answer waits for the task's end. */
+    private static final Duration PATIENCE = Duration.ofSeconds(1);
+
+    /** A task is given up when nobody has asked for it for so long. */
+    private static final Duration LEASE = Duration.ofSeconds(15);
+
+    private static final int MAX_TASKS = 16;
+
+    /** Begins tasks, as {@code ComputeGrid} does. */
+    public interface Grid {
+        GridTask execute(TaskKind kind, byte[] order, Collection<String> members);
+    }
+
+    private record Asked(GridTask task, long nanos) {}
+
+    private final Grid grid;
+    private final RequestContextCheck check;
+    private final Map<UUID, Asked> tasks = new HashMap<>();
+
+    /** Serves a grid, which stays the caller's. */
+    public PoolTaskService(Grid grid, RequestContextCheck check) {
+        this.grid = grid;
+        this.check = check;
+    }
+
+    @Override
+    public void run(PoolTaskRequest request, StreamObserver<PoolTaskReply> replies) {
+        StorageService.answer(
+                replies,
+                () -> {
+                    var _ = check.acceptStale(request.getContext());
+                    GridTask task = task(request);
+                    task.await(PATIENCE);
+                    PoolTaskReply.Builder reply = PoolTaskReply.newBuilder();
+                    for (String member : task.members()) {
+                        task.latest(member)
+                                .flatMap(PoolTaskService::report)
+                                .ifPresent(report -> reply.putJobs(member, report));
+                    }
+                    return reply.build();
+                });
+    }
+
+    private static Optional<JobReport> report(byte[] said) {
+        try {
+            return Optional.of(JobReport.parseFrom(said));
+        } catch (InvalidProtocolBufferException e) {
+            return Optional.empty(); // the leader then asks that member itself
+        }
+    }
+
+    private synchronized GridTask task(PoolTaskRequest request) {
+        UUID id = WireCodec.uuid(request.getTask(), "task id");
+        Asked known = tasks.get(id);
+        GridTask task = known == null ? begin(request) : known.task();
+        tasks.put(id, new Asked(task, System.nanoTime()));
+        if (known == null) {
+            watch(id);
+        }
+        return task;
+    }
+
+    private GridTask begin(PoolTaskRequest request) {
+        TaskKind kind = kind(request);
+        if (kind == null) {
+            throw RpcErrors.refused("This storage runs no such task", "Ask each member itself");
+        }
+        // Those that have ended stay for their lease, unless the room is needed.
+        if (tasks.size() >= MAX_TASKS) {
+            tasks.values().removeIf(one -> one.task().hasEnded());
+        }
+        if (tasks.size() >= MAX_TASKS) {
+            throw RpcErrors.refused("This storage runs many tasks", "Ask each member itself");
+        }
+        return grid.execute(kind, request.toByteArray(), request.getRunsMap().keySet());
+    }
+
+    private static @Nullable TaskKind kind(PoolTaskRequest request) {
+        return switch (request.getOrderCase()) {
+            case MARK -> TaskKind.MARK;
+            case SWEEP -> TaskKind.SWEEP;
+            case VERIFY -> TaskKind.VERIFY;
+            case ORDER_NOT_SET -> null;
+        };
+    }
+
+    private void watch(UUID id) {
+        CompletableFuture.delayedExecutor(LEASE.toMillis() / 3, TimeUnit.MILLISECONDS)
+                .execute(() -> expire(id));
+    }
+
+    private synchronized void expire(UUID id) {
+        Asked asked = tasks.get(id);
+        if (asked != null && System.nanoTime() - asked.nanos() < LEASE.toNanos()) {
+            watch(id);
+        } else if (asked != null) {
+            tasks.remove(id);
+            asked.task().cancel();
+        }
+    }
+}
