@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -344,6 +345,25 @@ class LayeringTest {
                 .dependOnClassesThat(resideInAnyPackage("org.apache.ignite..", in("grid")))
                 .because("it is on no class path, and a server without a pool loads none of it")
                 .check(product);
+    }
+
+    @Test
+    void igniteAndTheJdkAreUsedThroughTheirPublicInterfaces() throws IOException {
+        noClasses()
+                .should()
+                .dependOnClassesThat(
+                        resideInAnyPackage(
+                                "org.apache.ignite..internal..", "sun.misc..", "jdk.internal.."))
+                .check(product);
+        // Nor by name.
+        try (Stream<Path> files =
+                Files.walk(MavenModule.named("site-grid").folder().resolve("src/main/java"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                assertThat(Files.readString(file))
+                        .as("%s", file)
+                        .doesNotContain("Unsafe", ".internal.", "setAccessible");
+            }
+        }
     }
 
     @Test
