@@ -239,10 +239,15 @@ public final class ChaosCommand implements Callable<Integer> {
                     case "none" -> List.of();
                     case "all" ->
                             Arrays.stream(Fault.values())
+                                    .filter(fault -> layout == Layout.POOL || !fault.needsPool())
                                     .map(fault -> new FaultChoice(fault, Optional.empty()))
                                     .toList();
                     default -> parse("--fault", faults, FaultChoice::parse);
                 };
+        if (layout != Layout.POOL
+                && choices.stream().anyMatch(choice -> choice.fault().needsPool())) {
+            throw new ParameterException(line, "task-kill and task-partition need --layout pool");
+        }
         if (suite != null) {
             refuseWith("--suite", "--workload", "--minutes", "--plant", "--soak");
             if (suite != Suite.MATRIX) {
@@ -250,7 +255,7 @@ public final class ChaosCommand implements Callable<Integer> {
             } else if (choices.isEmpty()) {
                 throw new ParameterException(line, "--suite matrix needs at least one fault");
             }
-            if (suite == Suite.LAYOUTS || suite == Suite.BUGS) {
+            if (suite == Suite.LAYOUTS || suite == Suite.POOL || suite == Suite.BUGS) {
                 refuseWith("--suite " + Names.of(suite), "--layout");
             }
             return suite.runs(layout, backend, choices, seed == null ? 1 : seed).iterator();

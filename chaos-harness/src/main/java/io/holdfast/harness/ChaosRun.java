@@ -2,6 +2,7 @@ package io.holdfast.harness;
 
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.harness.checker.CheckResult;
+import io.holdfast.harness.checker.PoolTaskChecker;
 import io.holdfast.harness.checker.RunChecker;
 import io.holdfast.harness.checker.Verdict;
 import io.holdfast.harness.cluster.ClusterUnderTest;
@@ -121,6 +122,15 @@ final class ChaosRun {
     private List<CheckResult> check(List<Operation> history) {
         List<CheckResult> results = new ArrayList<>();
         spec.workloads().forEach(workload -> results.add(workload.check(history)));
+        List<String> atTasks =
+                spec.faults().stream()
+                        .filter(choice -> choice.fault().needsPool())
+                        .flatMap(choice -> choice.expanded().stream())
+                        .map(Object::toString)
+                        .toList();
+        if (!atTasks.isEmpty()) {
+            results.add(PoolTaskChecker.check(history, atTasks));
+        }
         results.add(RunChecker.faults(history));
         results.add(RunChecker.liveness(history));
         if (!interruptions.isEmpty()) {

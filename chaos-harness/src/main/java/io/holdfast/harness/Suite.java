@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 enum Suite {
     CI("ten minutes of all workloads on two nodes, first in namespaces and then in containers"),
     LAYOUTS("mixed faults on six nodes, with a witness, and with a pool"),
+    POOL("a pool whose members are killed and cut off during each kind of task"),
     MATRIX("every fault in a run of its own, with all workloads"),
     BUGS("each planted bug; passes when all are found");
 
@@ -59,6 +60,16 @@ enum Suite {
                                             seed,
                                             1))
                             .toList();
+            case POOL ->
+                    List.of(
+                            new RunSpec(
+                                    Layout.POOL,
+                                    backend,
+                                    Optional.empty(),
+                                    Set.of(Workload.BACKUPS, Workload.GC),
+                                    faults("task-kill,task-partition"),
+                                    seed,
+                                    0.1));
             // The clock comes last, because it needs a cluster of its own.
             case MATRIX ->
                     matrixFaults.stream()

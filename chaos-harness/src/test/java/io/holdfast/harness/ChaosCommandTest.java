@@ -35,6 +35,7 @@ class ChaosCommandTest {
                 "--fault kil | choose from kill, pause",
                 "--fault kill:sites | choose from leader, other",
                 "--workload register, | choose from register",
+                "--fault task-kill:mark | need --layout pool",
                 "--minutes 0 | above 0",
                 "--soak 8 | 90m or 8h",
                 "--suite matrix --fault none | at least one fault",

@@ -326,7 +326,12 @@ public final class BackupClient {
     /** Reads all stores to their end, unrecorded. */
     public VerificationView verify(boolean heal)
             throws OperationFailed, IOException, InterruptedException {
-        Requests.Verify request = new Requests.Verify(UUID.randomUUID(), null, heal);
+        return verify(new Requests.Verify(UUID.randomUUID(), null, heal));
+    }
+
+    /** The same for a verification that may have begun. */
+    public VerificationView verify(Requests.Verify request)
+            throws OperationFailed, IOException, InterruptedException {
         return Await.result(
                 SiteOperator.PATIENCE,
                 () -> {

@@ -42,7 +42,17 @@ public enum Fault {
             "the site's servers are killed, and DR serves the clients that are still alive"),
     FORCED_FAILOVER(Scope.ALONE, "partitioned connected", "a failover while the active site runs"),
     SWITCHOVER(Scope.ALONE, "loop", "planned switchovers, there and back"),
-    REHEARSAL(Scope.ALONE, "passive-site", "a DR rehearsal beside the workloads");
+    REHEARSAL(Scope.ALONE, "passive-site", "a DR rehearsal beside the workloads"),
+    TASK_KILL(
+            Scope.ALONE,
+            Fault.TASKS,
+            "SIGKILL of a pool member while the task runs on it; needs --layout pool"),
+    TASK_PARTITION(
+            Scope.ALONE,
+            Fault.TASKS,
+            "a pool member is cut off while the task runs on it; needs --layout pool");
+
+    private static final String TASKS = "mark scrub verify rebalance";
 
     /** Which faults overlap: one on the network with one on processes. The others need a cluster in SYNC. */
     enum Scope {
@@ -71,6 +81,11 @@ public enum Fault {
 
     public String description() {
         return description;
+    }
+
+    /** Whether it aims at the tasks of a pool. */
+    public boolean needsPool() {
+        return this == TASK_KILL || this == TASK_PARTITION;
     }
 
     /** Whether a node that it hits may exit by itself, as it does when it cannot write or has stood still for a minute. */

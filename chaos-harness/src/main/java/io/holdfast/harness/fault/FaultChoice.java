@@ -26,6 +26,13 @@ public record FaultChoice(Fault fault, Optional<String> target) {
         return new FaultChoice(fault, parts.length == 2 ? Optional.of(parts[1]) : Optional.empty());
     }
 
+    /** One choice for each target of a fault that needs a pool, so that a run has them all; any other as it is. */
+    public List<FaultChoice> expanded() {
+        return fault.needsPool()
+                ? targets().stream().map(one -> new FaultChoice(fault, Optional.of(one))).toList()
+                : List.of(this);
+    }
+
     List<String> targets() {
         return target.map(List::of).orElseGet(fault::targets);
     }

@@ -35,7 +35,7 @@ final class FaultSchedule {
     private boolean covered;
 
     FaultSchedule(List<FaultChoice> choices, long seed, int longestHoldSeconds) {
-        this.choices = choices;
+        this.choices = choices.stream().flatMap(choice -> choice.expanded().stream()).toList();
         this.random = new SplittableRandom(seed);
         this.longestHoldSeconds = longestHoldSeconds;
     }
@@ -75,6 +75,8 @@ final class FaultSchedule {
                     case BIT_ROT, WIPE -> Duration.ofSeconds(1);
                     // The operator acts at once.
                     case SITE_LOSS, SERVER_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
+                    // They last until the grid has noticed.
+                    case TASK_KILL, TASK_PARTITION -> Duration.ZERO;
                     default -> Duration.ofMillis(random.nextInt(3000, longestHoldSeconds * 1000));
                 };
         return new PlannedFault(choice.fault(), target, hold, random.nextLong());

@@ -23,10 +23,12 @@ import java.util.function.Consumer;
 public final class Nemesis {
     private final RunContext run;
     private final Consumer<String> progress;
+    private final PoolTaskFaults poolTasks;
 
     public Nemesis(RunContext run, Consumer<String> progress) {
         this.run = run;
         this.progress = progress;
+        this.poolTasks = new PoolTaskFaults(run);
     }
 
     /**
@@ -132,6 +134,7 @@ public final class Nemesis {
             case FORCED_FAILOVER -> site.forcedFailover(target);
             case SWITCHOVER -> site.switchover();
             case REHEARSAL -> site.rehearsal();
+            case TASK_KILL, TASK_PARTITION -> poolTasks.inject(planned.fault(), target, targets);
         };
     }
 }

@@ -39,6 +39,8 @@ public enum OperationType {
     RECOVER,
     /** A fault until it is healed: {@code fault}, {@code target}, {@code mayExit}; {@code machines}, {@code injected}, {@code evidence}. */
     FAULT,
+    /** The wait for the work of a pool's task after a fault: {@code fault}, {@code task}, {@code hit} if it was running. */
+    POOL_TASK,
     /** A process that ended by itself: {@code code}, {@code log}. */
     EXIT
 }

@@ -24,6 +24,50 @@ class CheckersTest {
     }
 
     @Test
+    void everyFaultOfAPoolMustHitItsTaskAndTheWorkMustBeCompleted() {
+        List<String> planned = List.of("task-kill:mark", "task-kill:scrub");
+        TestHistory history =
+                new TestHistory("nemesis")
+                        .ok(
+                                OperationType.POOL_TASK,
+                                "fault",
+                                "task-kill",
+                                "task",
+                                "mark",
+                                "hit",
+                                true)
+                        .ok(
+                                OperationType.POOL_TASK,
+                                "fault",
+                                "task-kill",
+                                "task",
+                                "scrub",
+                                "hit",
+                                false);
+        assertThat(PoolTaskChecker.check(history.ops, planned).verdict())
+                .isEqualTo(Verdict.UNKNOWN);
+
+        history.ok(OperationType.POOL_TASK, "fault", "task-kill", "task", "scrub", "hit", true);
+        CheckResult result = PoolTaskChecker.check(history.ops, planned);
+        assertThat(result.verdict()).isEqualTo(Verdict.VALID);
+        assertThat(result.summary()).endsWith("task-kill:mark 1, task-kill:scrub 1");
+
+        history.add(
+                OperationType.POOL_TASK,
+                Outcome.UNKNOWN,
+                "fault",
+                "task-kill",
+                "task",
+                "mark",
+                "hit",
+                true,
+                "error",
+                "no mark");
+        assertThat(PoolTaskChecker.check(history.ops, planned).verdict())
+                .isEqualTo(Verdict.INVALID);
+    }
+
+    @Test
     void anEmptyHistoryPassesNoChecker() {
         for (Workload workload : Workload.values()) {
             expect(UNKNOWN, workload.check(List.of()));

@@ -1,0 +1,235 @@
+package io.holdfast.harness.fault;
+
+import com.google.common.io.MoreFiles;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.harness.cluster.Await;
+import io.holdfast.harness.cluster.PoolProbe;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.cluster.SiteOperator;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.VerificationView;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** One kind of a pool's task: how to make it run on a member for long enough, and how to see that its work was done. */
+interface PoolTask {
+    /** Makes it run soon. Called again if a fault has missed it. */
+    void start() throws OperationFailed, IOException, FaultUnavailable, InterruptedException;
+
+    /** Waits until the work is done that a fault has interrupted at that time. */
+    void awaitComplete(Instant interrupted)
+            throws OperationFailed, IOException, InterruptedException;
+
+    /**
+     * @param victim the member that the fault hits
+     * @param bystander the other storage node
+     */
+    static PoolTask of(
+            String kind, RunContext run, PoolProbe probe, String victim, String bystander) {
+        return switch (kind) {
+            case "mark" -> new Mark(run, probe, victim, bystander);
+            case "scrub" -> new Scrub(run, victim);
+            case "verify" -> new Verify(run, new Requests.Verify(UUID.randomUUID(), null, false));
+            case "rebalance" -> new Rebalance(run, probe, bystander);
+            default -> throw new IllegalArgumentException("no task is called " + kind);
+        };
+    }
+
+    /** The leader orders marks every few seconds. Each first asks the other members, so a slow link makes it last. */
+    record Mark(RunContext run, PoolProbe probe, String victim, String bystander)
+            implements PoolTask {
+        @Override
+        public void start() throws IOException, FaultUnavailable {
+            run.machines()
+                    .backend()
+                    .delay(List.of(victim), List.of(bystander), Duration.ofMillis(300));
+        }
+
+        @Override
+        public void awaitComplete(Instant interrupted)
+                throws OperationFailed, IOException, InterruptedException {
+            Await.result(
+                    SiteOperator.PATIENCE,
+                    () -> {
+                        var runs = run.cluster().api(run.monitor().activeNode()).gc().runs();
+                        for (String member : run.machines().servers(Site.LOCAL)) {
+                            Await.require(
+                                    runs.stream()
+                                            .filter(one ->
+                                                    one.site().equals(Site.LOCAL.word())
+                                                            && one.storage()
+                                                                    .equals(probe.endpoint(member)))
+                                            .filter(one ->
+                                                    one.began().micros() / 1000
+                                                            > interrupted.toEpochMilli())
+                                            .anyMatch(one ->
+                                                    one.work().equals("MARK")
+                                                            && one.outcome().equals("DONE")),
+                                    member + " has completed no mark since");
+                        }
+                        return true;
+                    });
+        }
+    }
+
+    /** A small store is scrubbed every half minute by itself. Only its checkpoint file tells when it was last read to its end. */
+    record Scrub(RunContext run, String victim) implements PoolTask {
+        private static final Pattern THROUGH = Pattern.compile("through ([0-9]+)");
+
+        @Override
+        public void start() {}
+
+        @Override
+        public void awaitComplete(Instant interrupted)
+                throws OperationFailed, IOException, InterruptedException {
+            Await.result(
+                    SiteOperator.PATIENCE,
+                    () -> {
+                        Await.require(
+                                through() >= interrupted.getEpochSecond(),
+                                "the scrub of " + victim + " has not ended");
+                        return true;
+                    });
+        }
+
+        private long through() throws IOException {
+            long newest = 0;
+            Path folder = run.machines().programs().data(victim).resolve("ship");
+            try (DirectoryStream<Path> files =
+                    Files.newDirectoryStream(folder, "scrub-*-????????????")) {
+                for (Path file : files) {
+                    Matcher time = THROUGH.matcher(Files.readString(file));
+                    newest = Math.max(newest, time.find() ? Long.parseLong(time.group(1)) : 0);
+                }
+            }
+            return newest;
+        }
+    }
+
+    /** The interrupted verification must end, and may call a store whole only if it has read some of it. */
+    record Verify(RunContext run, Requests.Verify request) implements PoolTask {
+        @Override
+        public void start() throws OperationFailed {
+            String leader = run.monitor().activeNode();
+            Thread.startVirtualThread(() -> {
+                try {
+                    var _ = run.cluster().api(leader).verify(request);
+                } catch (ApiException _) {
+                    // The task is then not seen to run.
+                }
+            });
+        }
+
+        @Override
+        public void awaitComplete(Instant interrupted)
+                throws OperationFailed, IOException, InterruptedException {
+            for (VerificationView.Store store : run.backups().verify(request).stores()) {
+                Await.require(
+                        !store.whole() || store.bytes() > 0,
+                        "the interrupted verification calls "
+                                + store.endpoint()
+                                + " whole without reading it");
+            }
+        }
+    }
+
+    /** The bystander leaves, slowly at first. Afterwards it joins again with a new store. */
+    record Rebalance(RunContext run, PoolProbe probe, String leaver) implements PoolTask {
+        private static final String SLOW = "300kB";
+        private static final String USUAL = "50MB";
+
+        @Override
+        public void start() throws OperationFailed, IOException, InterruptedException {
+            set(staying(), SLOW);
+            Await.result(
+                    SiteOperator.PATIENCE,
+                    () -> {
+                        Await.require(
+                                run.cluster().cli().pools().getFirst().state().equals("moving"),
+                                "the pool does not move");
+                        return true;
+                    });
+        }
+
+        @Override
+        public void awaitComplete(Instant interrupted)
+                throws OperationFailed, IOException, InterruptedException {
+            become(staying());
+            UUID store = Await.result(SiteOperator.PATIENCE, () -> probe.store(leaver));
+            run.machines().backend().kill(List.of(leaver));
+            MoreFiles.deleteRecursively(run.machines().programs().data(leaver).resolve("store"));
+            StringWriter said = new StringWriter();
+            PrintWriter out = new PrintWriter(said, true);
+            String config = run.machines().programs().serverConfig(leaver).toString();
+            int exit =
+                    new InProcessCli()
+                            .run(
+                                    out,
+                                    out,
+                                    "storage",
+                                    "give-up",
+                                    store.toString(),
+                                    "--config",
+                                    config);
+            Await.require(exit == 0, said.toString());
+            run.machines().backend().start(List.of(leaver));
+            become(run.machines().servers(Site.LOCAL));
+        }
+
+        private List<String> staying() {
+            return Targets.except(run.machines().servers(Site.LOCAL), List.of(leaver));
+        }
+
+        private void become(List<String> members)
+                throws OperationFailed, IOException, InterruptedException {
+            set(members, USUAL);
+            Await.result(
+                    SiteOperator.PATIENCE,
+                    () -> {
+                        Await.require(
+                                run.cluster()
+                                        .cli()
+                                        .pools()
+                                        .getFirst()
+                                        .isSteadyWith(Set.copyOf(members)),
+                                "the pool is not steady with " + members);
+                        return true;
+                    });
+        }
+
+        private void set(List<String> members, String rate)
+                throws OperationFailed, IOException, InterruptedException {
+            Await.result(
+                    SiteOperator.PATIENCE,
+                    () -> {
+                        run.cluster()
+                                .cli()
+                                .shown(
+                                        "device",
+                                        "set",
+                                        "backup-media",
+                                        "--storages",
+                                        String.join(",", members),
+                                        "--move-rate",
+                                        rate,
+                                        "--yes");
+                        return true;
+                    });
+        }
+    }
+}

@@ -1,0 +1,231 @@
+package io.holdfast.harness.fault;
+
+import io.holdfast.agent.proto.v1.GridStanding;
+import io.holdfast.agent.proto.v1.RunningTask;
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.harness.cluster.Await;
+import io.holdfast.harness.cluster.PoolProbe;
+import io.holdfast.harness.cluster.RunContext;
+import io.holdfast.harness.cluster.SiteOperator;
+import io.holdfast.harness.history.Names;
+import io.holdfast.harness.history.OperationFailed;
+import io.holdfast.harness.history.OperationType;
+import io.holdfast.node.api.VerificationView;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Kills or cuts off a pool member while a task runs on it. A kill has hit if the member's last answer showed the task, a cut if its
+ * first answer behind the cut does. One instance serves one run.
+ */
+final class PoolTaskFaults {
+    private static final String CLIENT = "nemesis";
+    private static final int ATTEMPTS = 4;
+    private static final Duration POLL = Duration.ofMillis(5);
+    private static final Duration COMPLETION = Duration.ofMinutes(8);
+
+    /** A member's third of these takes three seconds to scrub. */
+    private static final int BALLAST_BACKUPS = 3;
+
+    private static final int BALLAST_BYTES = 24 << 20;
+
+    private final RunContext run;
+    private final List<String> ballast = new ArrayList<>();
+
+    PoolTaskFaults(RunContext run) {
+        this.run = run;
+    }
+
+    Injection inject(Fault fault, String kind, Targets targets)
+            throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
+        Epoch epoch = Epoch.parse(targets.status().epoch());
+        if (targets.active() != Site.LOCAL) {
+            var _ = run.operator().switchover(Site.LOCAL);
+            run.operator().awaitRecovery(true);
+            epoch = Epoch.parse(run.operator().status().epoch());
+        }
+        while (ballast.size() < BALLAST_BACKUPS) {
+            ballast.add(
+                    run.backups()
+                            .protectedBackup(
+                                    CLIENT,
+                                    BALLAST_BYTES,
+                                    targets.random().nextLong() ^ System.nanoTime()));
+        }
+        List<String> storages = Targets.except(members(), run.cluster().apiNodes());
+        List<String> victims = targets.anyOf(storages);
+        String victim = victims.getFirst();
+        try (PoolProbe probe = new PoolProbe(run.cluster(), epoch)) {
+            awaitGrid(probe, members());
+            for (int attempt = 1; ; attempt++) {
+                PoolTask task =
+                        PoolTask.of(
+                                kind,
+                                run,
+                                probe,
+                                victim,
+                                Targets.except(storages, victims).getFirst());
+                task.start();
+                Optional<RunningTask> hit = strike(fault, kind, probe, victim, targets);
+                Instant interrupted = Instant.now();
+                if (hit.isPresent()) {
+                    awaitGrid(probe, Targets.except(members(), victims));
+                }
+                heal(fault, victims);
+                if (hit.isPresent() || attempt == ATTEMPTS) {
+                    recordCompletion(
+                            fault, kind, victim, hit.isPresent(), probe, task, interrupted);
+                    String evidence =
+                            hit.map(running ->
+                                            "its %s was at %d of %d, and the grid dropped it"
+                                                    .formatted(
+                                                            kind,
+                                                            running.getDone(),
+                                                            running.getTotal()))
+                                    .orElse("");
+                    return new Injection(victims, () -> evidence);
+                }
+                run.operator().awaitRecovery(false);
+            }
+        }
+    }
+
+    private List<String> members() {
+        return run.machines().servers(Site.LOCAL);
+    }
+
+    /** Waits until the task is in its first half, and injects the fault. @return the task, if it was still running */
+    private Optional<RunningTask> strike(
+            Fault fault, String kind, PoolProbe probe, String victim, Targets targets)
+            throws IOException, InterruptedException {
+        AtomicReference<Optional<RunningTask>> last = new AtomicReference<>(Optional.empty());
+        Thread watcher = Thread.ofPlatform().daemon().start(() -> watch(probe, victim, kind, last));
+        try {
+            long end =
+                    System.nanoTime()
+                            + (kind.equals("verify")
+                                            ? Duration.ofSeconds(15)
+                                            : SiteOperator.PATIENCE)
+                                    .toNanos();
+            while (last.get().filter(PoolTaskFaults::hasWorkLeft).isEmpty()
+                    && System.nanoTime() < end) {
+                Thread.sleep(1);
+            }
+            if (fault == Fault.TASK_KILL) {
+                run.machines().backend().kill(List.of(victim));
+            } else {
+                run.machines().backend().partition(List.of(victim), targets.rest(List.of(victim)));
+            }
+        } finally {
+            watcher.interrupt();
+            watcher.join();
+        }
+        try {
+            return fault == Fault.TASK_KILL ? last.get() : running(probe.grid(victim), kind);
+        } catch (OperationFailed _) {
+            return Optional.empty();
+        }
+    }
+
+    /** A mark is hit while it waits for the other members, before it knows its total. */
+    private static boolean hasWorkLeft(RunningTask task) {
+        return (task.getTotal() > 0 || task.getKind().equals("mark"))
+                && 2 * task.getDone() <= task.getTotal();
+    }
+
+    private static void watch(
+            PoolProbe probe,
+            String member,
+            String kind,
+            AtomicReference<Optional<RunningTask>> last) {
+        while (true) {
+            try {
+                last.set(running(probe.grid(member), kind));
+            } catch (OperationFailed _) {
+                // Its last answer stands.
+            }
+            try {
+                Thread.sleep(POLL);
+            } catch (InterruptedException _) {
+                return;
+            }
+        }
+    }
+
+    private static Optional<RunningTask> running(GridStanding grid, String kind) {
+        return grid.getTasksList().stream().filter(task -> task.getKind().equals(kind)).findFirst();
+    }
+
+    private void heal(Fault fault, List<String> victims) throws IOException {
+        var _ = run.machines().backend().heal();
+        if (fault == Fault.TASK_KILL) {
+            run.machines().backend().start(victims);
+        }
+    }
+
+    /** Waits until these members, and no others, are in the grid of each of them. */
+    private void awaitGrid(PoolProbe probe, List<String> members)
+            throws OperationFailed, IOException, InterruptedException {
+        Await.result(
+                SiteOperator.PATIENCE,
+                () -> {
+                    for (String member : members) {
+                        List<String> present = probe.grid(member).getMembersList();
+                        Await.require(
+                                present.size() == members.size() && present.containsAll(members),
+                                "the grid of " + member + " has " + present + ", not " + members);
+                    }
+                    return true;
+                });
+    }
+
+    private void recordCompletion(
+            Fault fault,
+            String kind,
+            String victim,
+            boolean hit,
+            PoolProbe probe,
+            PoolTask task,
+            Instant interrupted)
+            throws InterruptedException {
+        run.history()
+                .invoke(
+                        CLIENT,
+                        OperationType.POOL_TASK,
+                        victim,
+                        Map.of("fault", Names.of(fault), "task", kind, "hit", hit))
+                .perform(
+                        COMPLETION,
+                        () -> {
+                            task.awaitComplete(interrupted);
+                            awaitGrid(probe, members());
+                            awaitWhole();
+                            Await.require(
+                                    run.backups().requireRestores(CLIENT, ballast.subList(0, 1)),
+                                    "a backup from before the fault was not restored");
+                            return Map.of();
+                        });
+    }
+
+    /** A member that was away needs a moment to fetch its share of the newest backups. */
+    private void awaitWhole() throws OperationFailed, IOException, InterruptedException {
+        Await.result(
+                SiteOperator.PATIENCE,
+                () -> {
+                    for (VerificationView.Store store : run.backups().verify(false).stores()) {
+                        Await.require(
+                                store.whole(),
+                                "store " + store.endpoint() + " does not verify: " + store);
+                    }
+                    return true;
+                });
+    }
+}
