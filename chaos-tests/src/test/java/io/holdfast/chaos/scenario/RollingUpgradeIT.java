@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.CliDriver.Result;
+import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
@@ -16,8 +17,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,6 +103,89 @@ class RollingUpgradeIT {
                 assertThat(fixture.backend.endings(node)).as("crashes of %s", node).isEmpty();
             }
         }
+    }
+
+    /** The grids of the two releases cannot work together, so the pool has members outside its grid until the last step. */
+    @Test
+    void aPoolIsUpgradedOneMemberAtATime() throws Exception {
+        try (ScenarioCluster fixture = ScenarioCluster.startWith(old, "p2-small")) {
+            CliDriver oldCommand = fixture.commandsOf(old);
+            for (int n = 4; n <= 5; n++) {
+                String node = "l" + n;
+                String host = "10.10.11." + (50 + n);
+                fixture.awaitWell("local");
+                oldCommand.addStorageNode(node, host, fixture.folder.resolve("passphrase"));
+                fixture.backend.add(
+                        new ClusterBackend.Machine(
+                                node,
+                                List.of(host),
+                                fixture.programs.data(node),
+                                fixture.programs.server(node)));
+                fixture.backend.startInstead(
+                        node,
+                        ScenarioCluster.ofRelease(
+                                old, "server", fixture.programs.serverConfig(node)));
+            }
+            setMembers(fixture, oldCommand, "l1", "l4", "l5");
+            List<UUID> backups = new ArrayList<>(List.of(backUpToAllMembers(fixture, 0)));
+
+            for (String node : List.of("d1", "l4", "l5", "l1")) {
+                assertThat(plan(fixture).path("next").asText()).isEqualTo(node);
+                fixture.backend.kill(List.of(node));
+                fixture.backend.start(List.of(node));
+                fixture.awaitStatus(
+                        node + " to run " + NEW,
+                        s ->
+                                s.members().stream()
+                                        .anyMatch(m ->
+                                                m.node().equals(node) && NEW.equals(m.version())));
+                assertPoolServes(fixture, backups);
+            }
+            assertThat(plan(fixture).path("next").asText()).isEmpty();
+            fixture.awaitStatus(
+                    "all members in the grid",
+                    s ->
+                            s.stores().stream()
+                                            .filter(store -> Boolean.TRUE.equals(store.inGrid()))
+                                            .count()
+                                    == 3);
+
+            setMembers(fixture, fixture.holdfast, "l1", "l4");
+            assertPoolServes(fixture, backups);
+            for (String node : List.of("d1", "l1", "l4", "l5")) {
+                assertThat(fixture.backend.endings(node)).as("crashes of %s", node).isEmpty();
+            }
+        }
+    }
+
+    private static void setMembers(ScenarioCluster fixture, CliDriver command, String... nodes)
+            throws Exception {
+        command.setStorages(List.of(nodes));
+        fixture.await(
+                "a steady pool",
+                fixture.holdfast::pools,
+                pools -> pools.stream().anyMatch(pool -> pool.isSteadyWith(Set.of(nodes))));
+    }
+
+    /** Of so many new chunks that each member gets some. */
+    private static UUID backUpToAllMembers(ScenarioCluster fixture, int seed) throws Exception {
+        for (int i = 0; i < 30; i++) {
+            TreeMutator.writeRandom(
+                    fixture.source.resolve("spread-" + i), 300_000, 7000 + 100 * seed + i);
+        }
+        return fixture.protect(fixture.backUp());
+    }
+
+    /** Makes a backup, restores it and the one from before the upgrade, and verifies every store. */
+    private static void assertPoolServes(ScenarioCluster fixture, List<UUID> backups)
+            throws Exception {
+        fixture.awaitWell("local");
+        backups.add(backUpToAllMembers(fixture, backups.size()));
+        // First, because a restore would repair what it finds missing.
+        Result verified = fixture.holdfast.say("verify");
+        assertThat(verified.exit()).as(verified.out() + verified.err()).isEqualTo(ExitCode.DONE);
+        fixture.assertRestores(backups.getFirst());
+        fixture.assertRestores(backups.getLast());
     }
 
     private void addTwin(ScenarioCluster fixture, CliDriver oldCommand) throws Exception {
@@ -216,12 +302,16 @@ class RollingUpgradeIT {
         return fixture.holdfast.say("upgrade", "--check", "--json");
     }
 
-    private static void assertCheck(
-            ScenarioCluster fixture, String next, String atDr, String atLocal) throws Exception {
+    private static JsonNode plan(ScenarioCluster fixture) throws Exception {
         Result said =
                 fixture.await(
                         "leave to go on", () -> check(fixture), s -> s.exit() == ExitCode.DONE);
-        JsonNode plan = new ObjectMapper().readTree(said.out());
+        return new ObjectMapper().readTree(said.out());
+    }
+
+    private static void assertCheck(
+            ScenarioCluster fixture, String next, String atDr, String atLocal) throws Exception {
+        JsonNode plan = plan(fixture);
         assertThat(plan.findValuesAsText("version")).containsExactly(atDr, atLocal);
         assertThat(plan.path("next").asText()).isEqualTo(next);
     }

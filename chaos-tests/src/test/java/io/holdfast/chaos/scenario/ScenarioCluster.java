@@ -50,7 +50,7 @@ final class ScenarioCluster implements AutoCloseable {
     static final String UNLISTED = "10.50.4.99";
 
     /** Roles of members that live with the newest lineage. */
-    private static final Set<String> RESTING = Set.of("ACTIVE", "STANDBY", "WITNESS");
+    private static final Set<String> RESTING = Set.of("ACTIVE", "STANDBY", "WITNESS", "STORAGE");
 
     private static final long PATIENCE_SECONDS = 240;
 
