@@ -441,13 +441,18 @@ public final class FleetBench implements Callable<Integer> {
         FleetJobStats atDr = jobs.since(lostMicros);
         List<JobView> failed =
                 jobs.all().stream().filter(job -> job.state() == JobView.State.FAILED).toList();
+        List<Double> durations =
+                jobs.good().all().stream()
+                        .map(job -> (job.ended().micros() - job.started().micros()) / 1e6)
+                        .toList();
+        double longest = Percentile.of(durations, 100); // a night ends with it once, whatever the fleet's size
         double seconds = (jobs.good().lastEnd() - due.toEpochMilli() * 1000) / 1e6;
         rows.add(
                 new BenchResultRow(
                         window == 0
                                 ? "10,000 backups at this rate, the failover counted in"
                                 : "from the window's opening to the last backup's end",
-                        window == 0 ? seconds * 10_000 / clients : seconds,
+                        window == 0 ? (seconds - longest) * 10_000 / clients + longest : seconds,
                         window == 0 ? 3600 : 60 * window,
                         "s",
                         failed.isEmpty()
@@ -461,15 +466,11 @@ public final class FleetBench implements Callable<Integer> {
                                         seconds,
                                         jobs.all().size(),
                                         atDr.all().size()))));
-        List<Double> durations =
-                jobs.good().all().stream()
-                        .map(job -> (job.ended().micros() - job.started().micros()) / 1e6)
-                        .toList();
         figure(
                 "A backup of the last night took %.1f s in the median, %.0f s at the 97th percentile and %.0f s at most",
                 Percentile.of(durations, 50),
                 Percentile.of(durations, 97),
-                Percentile.of(durations, 100));
+                longest);
         FleetJobStats critical = atDr.good().critical(true);
         rows.add(
                 new BenchResultRow(
