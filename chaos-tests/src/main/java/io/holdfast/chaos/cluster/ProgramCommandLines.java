@@ -67,16 +67,16 @@ public final class ProgramCommandLines {
     }
 
     /** The command line of a class of this JVM that runs thousands of agents: with an agent's options, but for the heap. */
-    public List<String> manyAgents(Class<?> main, String heap) {
+    public List<String> manyAgents(Class<?> main, int heapGigabytes) {
         List<String> command = begin(AotCaches.Program.AGENT);
         command.removeIf(option -> option.startsWith("-XX:AOTCache="));
         command.addAll(
                 List.of(
-                        heap,
-                        "-Xms1g",
+                        "-Xmx" + heapGigabytes + "g",
+                        // Growing takes full collections, which stop all agents for longer than
+                        // their peers wait.
+                        "-Xms" + heapGigabytes + "g",
                         "-XX:MaxNewSize=512m",
-                        "-XX:MinHeapFreeRatio=40",
-                        "-XX:MaxHeapFreeRatio=70",
                         "-cp",
                         Stream.of(classPath.split(File.pathSeparator))
                                 .map(entry -> Path.of(entry).toAbsolutePath().toString())

@@ -97,12 +97,12 @@ final class ClientFleet implements AutoCloseable {
     }
 
     /** Starts every client's agents, and waits until they listen. */
-    void start(List<Site> sites, String heap)
+    void start(List<Site> sites, int heapGigabytes)
             throws IOException, BenchFailed, InterruptedException {
         ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
         for (Site site : sites) {
             for (int from = 0; from < size; from += TOGETHER) {
-                List<String> command = programs.manyAgents(FleetAgents.class, heap);
+                List<String> command = programs.manyAgents(FleetAgents.class, heapGigabytes);
                 command.addAll(
                         List.of(
                                 programs.cluster().toString(),

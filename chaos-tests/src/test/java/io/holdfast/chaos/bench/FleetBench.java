@@ -170,7 +170,7 @@ public final class FleetBench implements Callable<Integer> {
         addIdle(holdfast, local);
         double enrolled = NodeMemory.heapMegabytes(d1);
         tell("Starting their agents");
-        fleet.start(sites, "-Xmx3g");
+        fleet.start(sites, 4);
         if (pause) {
             tell("Ready; press Enter");
             var _ = System.in.read();
@@ -445,7 +445,9 @@ public final class FleetBench implements Callable<Integer> {
                 jobs.good().all().stream()
                         .map(job -> (job.ended().micros() - job.started().micros()) / 1e6)
                         .toList();
-        double longest = Percentile.of(durations, 100); // a night ends with it once, whatever the fleet's size
+        double longest =
+                Percentile.of(
+                        durations, 100); // a night ends with it once, whatever the fleet's size
         double seconds = (jobs.good().lastEnd() - due.toEpochMilli() * 1000) / 1e6;
         rows.add(
                 new BenchResultRow(
@@ -468,9 +470,7 @@ public final class FleetBench implements Callable<Integer> {
                                         atDr.all().size()))));
         figure(
                 "A backup of the last night took %.1f s in the median, %.0f s at the 97th percentile and %.0f s at most",
-                Percentile.of(durations, 50),
-                Percentile.of(durations, 97),
-                longest);
+                Percentile.of(durations, 50), Percentile.of(durations, 97), longest);
         FleetJobStats critical = atDr.good().critical(true);
         rows.add(
                 new BenchResultRow(

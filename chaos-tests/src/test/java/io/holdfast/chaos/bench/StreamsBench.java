@@ -134,7 +134,7 @@ public final class StreamsBench implements Callable<Integer> {
                         n -> n < due() ? "one" : n < probe ? "three" : "",
                         n -> n < probe ? BYTES_A_SECOND / 1000 + "kB" : "");
         holdfast.shown("client", "add", "--from", hosts.toString());
-        fleet.start(List.of(Site.LOCAL), "-Xmx8g");
+        fleet.start(List.of(Site.LOCAL), 14);
 
         int one = crowd("one storage", List.of("one"), List.of("l1"), backups);
         for (String node : POOL.subList(1, 3)) {
@@ -179,7 +179,7 @@ public final class StreamsBench implements Callable<Integer> {
     private int crowd(String name, List<String> groups, List<String> nodes, int wanted)
             throws Exception {
         int clients = nodes.size() * due();
-        int seconds = 60 + clients / 8; // all must have begun before the first one ends
+        int seconds = 40 + clients / 6; // all must have begun before the first one ends
         for (int n = 0; n < clients; n++) {
             write(n, seconds * BYTES_A_SECOND / FILE_BYTES);
         }
