@@ -86,8 +86,9 @@ final class FailedFetches {
     String ofLostNodes() {
         return "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is garbage"
                 + (withoutNodes.isEmpty() ? "" : ": those of " + withoutNodes.which())
-                + ". To repair: holdfast verify --heal"
-                + (withoutNodes.isEmpty() ? "" : ". " + withoutNodes.remedy());
+                + (withoutNodes.isEmpty()
+                        ? ". To repair: holdfast verify --heal"
+                        : ". To repair: holdfast verify --heal. " + withoutNodes.remedy());
     }
 
     /** Its client has no space here. */

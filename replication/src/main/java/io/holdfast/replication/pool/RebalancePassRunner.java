@@ -225,8 +225,9 @@ final class RebalancePassRunner {
                             + (everybody
                                     ? ", as do the others. The other site sends them to a pool of new stores"
                                     : ". Start the members that do not answer")
-                            + "; else: holdfast verify --heal"
-                            + (backups.isEmpty() ? "" : ". " + backups.remedy()));
+                            + (backups.isEmpty()
+                                    ? "; else: holdfast verify --heal"
+                                    : "; else: holdfast verify --heal. " + backups.remedy()));
         }
         everybody &= !fetcher.unheard;
         boolean leaverAnswers = !pool.goal().nodes().containsAll(answering);
