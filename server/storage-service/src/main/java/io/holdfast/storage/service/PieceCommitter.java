@@ -74,6 +74,13 @@ final class PieceCommitter {
         return ticket.toBuilder().setPool(map).build();
     }
 
+    /** Whether this storage is on its way out of its pool. */
+    boolean isLeaving() {
+        return seat.pool().stream()
+                .flatMap(pool -> pool.leaving().stream())
+                .anyMatch(member -> member.node().equals(self));
+    }
+
     /** Whether a session counts among a member's writers. A node or storage without a map comes to read. */
     static boolean writes(Purpose purpose, TicketBody ticket) {
         return purpose == Purpose.BACKUP

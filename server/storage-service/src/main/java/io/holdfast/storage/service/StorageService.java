@@ -268,6 +268,9 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
 
     /** How many sessions may commit as a member's: a pool lets none go that has some. */
     public int writers() {
+        if (commits.isLeaving()) {
+            sessions.endAbandonedReplications();
+        }
         return sessions.count(session -> PieceCommitter.writes(session.purpose, session.ticket));
     }
 

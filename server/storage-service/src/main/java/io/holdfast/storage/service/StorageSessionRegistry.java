@@ -201,6 +201,8 @@ final class StorageSessionRegistry {
      */
     private static final long REPLICATES_NANOS = TimeUnit.HOURS.toNanos(1);
 
+    private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     /** How long it is remembered what a job has used: until its ticket has ended. */
     private static final long REMEMBERED_NANOS = JobTickets.LIFE.plusHours(1).toNanos();
 
@@ -527,6 +529,21 @@ final class StorageSessionRegistry {
     /** Ends all. */
     void closeAll() {
         List.copyOf(open.values()).forEach(this::end);
+    }
+
+    /** A shipper that was stopped or cut off leaves its session behind. One that still runs opens another. */
+    void endAbandonedReplications() {
+        for (Session session : open.values()) {
+            if (session.purpose == Purpose.REPLICATE
+                    && PieceCommitter.writes(session.purpose, session.ticket)
+                    && session.uses.get() == 0
+                    && nanoClock.getAsLong() - session.lastUse > ABANDONED_NANOS) {
+                log.info(
+                        "Ends the unused session of {}, so that this storage can leave its pool",
+                        session.peer.id());
+                end(session);
+            }
+        }
     }
 
     int count(Predicate<Session> which) {
