@@ -108,13 +108,15 @@ final class GcCommand extends ApiCommand {
             }
         }
         CliFormat.Table runs =
-                new CliFormat.Table("BEGAN", "SITE", "WORK", "OUTCOME", ">CHUNKS", ">BYTES", "WHY");
+                new CliFormat.Table(
+                        "BEGAN", "SITE", "STORE", "WORK", "OUTCOME", ">CHUNKS", ">BYTES", "WHY");
         List<GcView.Run> newest =
                 view.runs().subList(Math.max(0, view.runs().size() - RUNS), view.runs().size());
         for (GcView.Run run : newest) {
             runs.row(
                     CliFormat.time(run.began()),
                     run.site(),
+                    run.storage(),
                     run.work(),
                     run.outcome().isEmpty() ? "running" : run.outcome(),
                     CliFormat.count(run.frames()),

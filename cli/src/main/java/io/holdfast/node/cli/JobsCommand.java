@@ -73,6 +73,12 @@ final class JobsCommand extends ApiCommand {
                     level == null ? job.kind() : job.kind() + "/" + level,
                     job.clientName(),
                     job.state().name()
+                            + (job.state() == JobView.State.OPEN
+                                            && job.progress()
+                                                    .phase()
+                                                    .startsWith(JobView.Progress.WAITS)
+                                    ? ", " + job.progress().phase()
+                                    : "")
                             + JobCommandSupport.green(job)
                             + JobCommandSupport.successor(job),
                     CliFormat.time(job.started()),

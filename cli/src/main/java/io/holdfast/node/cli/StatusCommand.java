@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +11,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
@@ -27,6 +30,9 @@ final class StatusCommand extends ApiCommand {
 
     /** More are counted, and not listed: what matters would scroll away. */
     private static final int MOST_CLIENTS = 50;
+
+    private static final Pattern OF_MEMBER =
+            Pattern.compile("storage (\\S+) of its pool( does not answer)?");
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
@@ -238,7 +244,20 @@ final class StatusCommand extends ApiCommand {
     }
 
     private static boolean isDamaged(StatusView status, StatusView.Store store) {
+        String host = Endpoint.parse(store.endpoint()).host();
+        Set<String> nodes =
+                status.members().stream()
+                        .filter(member -> Endpoint.parse(member.address()).host().equals(host))
+                        .map(StatusView.Member::node)
+                        .collect(Collectors.toSet());
         return status.needs().stream()
-                .anyMatch(n -> n.subject().equals("store of site " + store.site()));
+                .filter(need -> need.subject().equals("store of site " + store.site()))
+                .anyMatch(need -> isDamageOf(nodes, need.what()));
+    }
+
+    /** A finding about a site's store may be about one member of its pool, or say only that one is away. */
+    static boolean isDamageOf(Set<String> nodes, String finding) {
+        Matcher member = OF_MEMBER.matcher(finding);
+        return !member.find() || nodes.contains(member.group(1)) && member.group(2) == null;
     }
 }

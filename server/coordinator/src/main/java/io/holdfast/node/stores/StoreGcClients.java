@@ -340,6 +340,13 @@ public final class StoreGcClients {
                     task.runsAt(store.endpoint())
                             ? (_, _) -> task.collected(store.endpoint())
                             : direct;
+            if (stores.size() > 1) {
+                LOG.info(
+                        "{} of {}: {}",
+                        work,
+                        store.endpoint(),
+                        task.runsAt(store.endpoint()) ? "a task of the grid" : "ordered directly");
+            }
             jobs.add(() -> await(store, Objects.requireNonNull(runs.get(store.endpoint())), order));
         }
         List<Store> done = new ArrayList<>();
