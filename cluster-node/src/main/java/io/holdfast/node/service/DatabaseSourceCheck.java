@@ -9,10 +9,16 @@ import java.util.List;
 final class DatabaseSourceCheck {
     private DatabaseSourceCheck() {}
 
-    /** @param before the sources that the client has, which do not stand in the way of another change */
-    static void require(String client, List<String> sources, List<String> before) {
+    /**
+     * @param before the sources that the client has, which do not stand in the way of another change
+     * @param packaged the methods that come as packages, which take what names they like
+     */
+    static void require(
+            String client, List<String> sources, List<String> before, List<String> packaged) {
         for (String source : sources) {
-            if (Source.isNamed(source) && !before.contains(source)) {
+            if (Source.isNamed(source)
+                    && !before.contains(source)
+                    && !packaged.contains(Source.parse(source).method())) {
                 DatabaseNames.correction(Source.parse(source))
                         .ifPresent(correction -> {
                             throw new ApiException(

@@ -143,13 +143,12 @@ public record DiskMethod(String version) implements StreamMethod {
                     (isDevice ? path + " is a device" : "This backup has the bytes of a qcow2 file")
                             + "; nothing was restored. Add ?format:raw to the target");
         }
-        if (!exists && (path.startsWith("/dev") || !Files.isDirectory(path.resolveSibling("")))) {
+        boolean isBelowDev = path.startsWith("/dev") && !path.startsWith("/dev/shm");
+        if (!exists && (isBelowDev || !Files.isDirectory(path.resolveSibling("")))) {
             throw new JobFailed(
                     "There is no %s; nothing was restored. Create it first"
                             .formatted(
-                                    path.startsWith("/dev")
-                                            ? "device " + path
-                                            : "folder " + path.getParent()));
+                                    isBelowDev ? "device " + path : "folder " + path.getParent()));
         }
         if (exists && !stored.overwrite()) {
             throw new JobFailed(

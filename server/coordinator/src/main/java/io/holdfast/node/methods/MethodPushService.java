@@ -144,10 +144,16 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     /** The methods that an agent has built in, or can be brought. */
     public static Set<String> available(ClusterState state) {
         Set<String> names = new HashSet<>(Source.BUILT_IN);
-        MethodStatements.in(state).rollouts().values().stream()
-                .filter(rollout -> rollout.current().isPresent() || rollout.next().isPresent())
-                .forEach(rollout -> names.add(rollout.name()));
+        names.addAll(packaged(state));
         return names;
+    }
+
+    /** The methods that come as packages. Each takes the place of a built-in one of its name. */
+    public static List<String> packaged(ClusterState state) {
+        return MethodStatements.in(state).rollouts().values().stream()
+                .filter(rollout -> rollout.current().isPresent() || rollout.next().isPresent())
+                .map(rollout -> rollout.name())
+                .toList();
     }
 
     /**
