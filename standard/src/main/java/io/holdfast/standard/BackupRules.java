@@ -132,7 +132,7 @@ public record BackupRules(
                 PolicyResource.quota(info));
     }
 
-    private static boolean truth(ResourceInfo info, String key) {
+    static boolean truth(ResourceInfo info, String key) {
         return info.parse(key, info.optional(key).orElse("false"), BooleanParser::parse);
     }
 

@@ -61,6 +61,23 @@ public record CatalogRecord(
         return Source.path(dataPiece);
     }
 
+    /** The same fields, of another piece. */
+    public CatalogRecord withPiece(UUID other) {
+        return new CatalogRecord(
+                other,
+                client,
+                clientName,
+                dataPiece,
+                type,
+                owner,
+                location,
+                backupTimeMicros,
+                expiryMicros,
+                sizeBytes,
+                originCatalog,
+                optional);
+    }
+
     /** The same piece, with this size and these fields. */
     public CatalogRecord with(long bytes, Map<String, String> fields) {
         return new CatalogRecord(

@@ -1,6 +1,7 @@
 package io.holdfast.standard;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +27,9 @@ import java.util.regex.Pattern;
  * @param retired whether it is backed up no more; its pieces can be restored until they expire
  * @param rules what is left out of its backups, and more
  * @param tag of a device: the one that it must have; without one, no group restore gives it anything
+ * @param roaming whether its agent dials the nodes, from anywhere; its address is then only a name
+ * @param awayLimit how long a roaming client may be without a good backup before that is reported
+ * @param shipWal whether the WAL of its {@code pgbase} sources is shipped continuously
  */
 public record ClientResource(
         String name,
@@ -39,7 +43,15 @@ public record ClientResource(
         Optional<String> catalog,
         boolean retired,
         BackupRules rules,
-        Optional<String> tag) {
+        Optional<String> tag,
+        boolean roaming,
+        Duration awayLimit,
+        boolean shipWal) {
+    /** The fields that a node of 0.2 does not know. */
+    public static final List<String> SINCE_0_3 = List.of("roaming", "awayLimit", "shipWal");
+
+    private static final Duration AWAY_LIMIT = Duration.ofDays(7);
+
     /** The only source of a device: its tag and its settings. */
     public static final String SETTINGS = "settings://TAG";
 
@@ -117,6 +129,42 @@ public record ClientResource(
             throw new FormatException(
                     "client DR address", address.toString(), 0, "another one than at local");
         }
+        if (shipWal && sources.stream().noneMatch(WalSource::isBase)) {
+            throw new FormatException(
+                    "client", name, 0, "a source such as pgbase://main, or no shipWal");
+        }
+    }
+
+    /** One that nodes dial, and that ships no WAL. */
+    public ClientResource(
+            String name,
+            Endpoint address,
+            Optional<Endpoint> drAddress,
+            List<String> sources,
+            boolean critical,
+            String owner,
+            String domainKey,
+            String group,
+            Optional<String> catalog,
+            boolean retired,
+            BackupRules rules,
+            Optional<String> tag) {
+        this(
+                name,
+                address,
+                drAddress,
+                sources,
+                critical,
+                owner,
+                domainKey,
+                group,
+                catalog,
+                retired,
+                rules,
+                tag,
+                false,
+                AWAY_LIMIT,
+                false);
     }
 
     /** One without a tag. */
@@ -224,9 +272,16 @@ public record ClientResource(
         return sources.getFirst().equals(SETTINGS);
     }
 
-    /** Whether both sites dial its one address: a device without a stand-in is in a house or an office, at neither site. */
+    /** Whether both sites dial its one address: a device or a roaming client without a stand-in is at neither site. */
     public boolean isAtNeitherSite() {
-        return isDevice() && drAddress.isEmpty();
+        return (isDevice() || roaming) && drAddress.isEmpty();
+    }
+
+    /** The {@link WalSource}s that are shipped for it. */
+    public List<String> walSources() {
+        return shipWal && !retired
+                ? sources.stream().filter(WalSource::isBase).map(WalSource::of).toList()
+                : List.of();
     }
 
     /** The methods that its sources need, as an agent calls them. */
@@ -295,9 +350,14 @@ public record ClientResource(
                 info.text("domainKey"),
                 info.text("group"),
                 resource.catalog(),
-                info.parse(RETIRED, info.optional(RETIRED).orElse("false"), BooleanParser::parse),
+                BackupRules.truth(info, RETIRED),
                 BackupRules.of(info),
-                info.optional(TagRule.FIELD));
+                info.optional(TagRule.FIELD),
+                BackupRules.truth(info, "roaming"),
+                info.optional("awayLimit")
+                        .map(text -> info.parse("awayLimit", text, TimeSpan::parse))
+                        .orElse(AWAY_LIMIT),
+                BackupRules.truth(info, "shipWal"));
     }
 
     /** The resource of this view, without region and optional fields. */
@@ -316,6 +376,15 @@ public record ClientResource(
         info.put("group", group);
         if (retired) {
             info.put(RETIRED, "true");
+        }
+        if (roaming) {
+            info.put("roaming", "true");
+        }
+        if (!awayLimit.equals(AWAY_LIMIT)) {
+            info.put("awayLimit", TimeSpan.of(awayLimit));
+        }
+        if (shipWal) {
+            info.put("shipWal", "true");
         }
         rules.write(info);
         tag.ifPresent(text -> info.put(TagRule.FIELD, text));

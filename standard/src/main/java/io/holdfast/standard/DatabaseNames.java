@@ -43,6 +43,7 @@ public final class DatabaseNames {
                     unless(
                             name.matches("[^-/'\\p{Cntrl}][^/'\\p{Cntrl}]{0,199}"),
                             "Write libvirt://NAME, with a name of this host's 'virsh list --all', without slashes or quotes");
+            case WalSource.METHOD -> Optional.of("Write pgbase://NAME, and add --ship-wal");
             default -> Optional.empty();
         };
     }

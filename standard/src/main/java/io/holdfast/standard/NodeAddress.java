@@ -89,6 +89,11 @@ public record NodeAddress(
         return roles.size() == 1 && roles.contains("storage");
     }
 
+    /** Where a node lets roaming agents dial in: three ports above its REST API. */
+    public static Endpoint dialIn(Endpoint rest) {
+        return Endpoint.of(rest.host(), rest.requirePort() + 3);
+    }
+
     /** Where Raft listens. */
     public Endpoint raft() {
         return Endpoint.of(host, raftPort);

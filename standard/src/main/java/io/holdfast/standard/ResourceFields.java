@@ -29,7 +29,9 @@ public final class ResourceFields {
                                                     "group",
                                                     TagRule.FIELD,
                                                     "retired"),
-                                            BackupRules.FIELDS.stream())
+                                            Stream.concat(
+                                                    ClientResource.SINCE_0_3.stream(),
+                                                    BackupRules.FIELDS.stream()))
                                     .toList()),
                     Map.entry(Resource.Type.ALERT, AlertResource.FIELDS),
                     Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),

@@ -42,6 +42,7 @@ public record Source(String method, String what, List<Param> params) {
                     SNAP,
                     "postgres",
                     "pgbase",
+                    "pgwal",
                     "mariadb",
                     "mysql",
                     "sqlite",

@@ -2,6 +2,7 @@ package io.holdfast.node.api;
 
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param rto its compliance with the RTO of its policy; absent without one
  * @param quota its compliance with its quota; absent without one
  * @param facts a summary of its resource, for lists; absent from an older node
+ * @param connected whether a roaming client's agent has a connection to the leader; absent for other clients
+ * @param wal of each PostgreSQL server whose WAL is shipped; absent if there is none
  */
 public record ClientView(
         UUID id,
@@ -27,7 +30,90 @@ public record ClientView(
         @Nullable Rpo rpo,
         @Nullable Rto rto,
         @Nullable Quota quota,
-        @Nullable Facts facts) {
+        @Nullable Facts facts,
+        @Nullable Boolean connected,
+        @Nullable List<Wal> wal) {
+    /** One that neither roams nor ships WAL. */
+    public ClientView(
+            UUID id,
+            String name,
+            @Nullable Moment lastBackup,
+            @Nullable Moment nextBackup,
+            @Nullable String idle,
+            @Nullable Rpo rpo,
+            @Nullable Rto rto,
+            @Nullable Quota quota,
+            @Nullable Facts facts) {
+        this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, null, null);
+    }
+
+    /** The same, of a roaming client. */
+    public ClientView withConnected(boolean now) {
+        return new ClientView(
+                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, now, wal);
+    }
+
+    /** The same, of a client that ships WAL. */
+    public ClientView withWal(List<Wal> shipped) {
+        return new ClientView(
+                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, connected, shipped);
+    }
+
+    /** {@link #wal}, or none. */
+    public List<Wal> shippedWal() {
+        return wal == null ? List.of() : wal;
+    }
+
+    /** {@link #connected}, for display. */
+    public String roamingWords() {
+        return Boolean.TRUE.equals(connected) ? "roaming, connected" : "roaming, away";
+    }
+
+    /**
+     * How much of a PostgreSQL server's work a loss would cost now.
+     *
+     * @param source as {@code pgbase://main}
+     * @param storedSeconds the age of the newest moment that can be restored at the active site; absent: there is none
+     * @param protectedSeconds the same at the other site; absent: none is known there
+     * @param problem why no WAL is shipped now; absent while it is
+     */
+    public record Wal(
+            String source,
+            @Nullable Double storedSeconds,
+            @Nullable Double protectedSeconds,
+            @Nullable String problem) {
+        /** For a table: {@code 4 s}. */
+        public String brief() {
+            if (storedSeconds == null) {
+                return "not shipped";
+            }
+            return (problem == null ? "" : "STOPPED, ")
+                    + (protectedSeconds == null
+                            ? span(storedSeconds) + " at one site"
+                            : span(protectedSeconds));
+        }
+
+        /** For display. */
+        public String words() {
+            if (storedSeconds == null) {
+                return "none is stored" + (problem == null ? " yet" : ": " + problem);
+            }
+            return "losing the machine would cost "
+                    + span(storedSeconds)
+                    + (protectedSeconds == null
+                            ? "; none is known to be at another site"
+                            : ", and losing the site " + span(protectedSeconds))
+                    + (problem == null ? "" : ". Stopped: " + problem);
+        }
+
+        private static String span(double seconds) {
+            long whole = (long) Math.ceil(seconds);
+            return whole < 120
+                    ? whole + " s"
+                    : whole < 7200 ? whole / 60 + " min" : whole / 3600 + " h";
+        }
+    }
+
     /** One without facts. */
     public ClientView(
             UUID id,

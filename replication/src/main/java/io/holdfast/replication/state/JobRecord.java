@@ -4,6 +4,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.WalSource;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -13,7 +14,7 @@ import java.util.UUID;
  * @param job identity and identifiers, logical
  * @param kind {@code backup}, {@code restore}, ...
  * @param client the client resource
- * @param level {@code full}, {@code incremental}, {@link #IMPORT}, or empty
+ * @param level {@code full}, {@code incremental}, {@link #IMPORT}, {@link WalSource#LEVEL}, or empty
  * @param epoch in which it was opened
  * @param openedMicros leader's time when it was opened, epoch microseconds
  * @param state how far it has come
@@ -72,6 +73,11 @@ public record JobRecord(
         return level.equals(IMPORT);
     }
 
+    /** Whether it ships a database's log. Such a job is nearly always open, and is no backup of its client. */
+    public boolean isLog() {
+        return level.equals(WalSource.LEVEL);
+    }
+
     /** Whether it writes to a store, as an import does too. */
     public boolean isBackup() {
         return kind.equals("backup");
@@ -79,7 +85,7 @@ public record JobRecord(
 
     /** Whether it backs up its client's present data. */
     public boolean isLiveBackup() {
-        return isBackup() && !isImport();
+        return isBackup() && !isImport() && !isLog();
     }
 
     /** The job's id. */

@@ -174,6 +174,14 @@ public enum EditableResourceType {
                     "HOST:PORT",
                     "Where the agent of its DR system listens. Without: DR backs up the client itself if it answers, and else suspends it."),
             ResourceField.optional(
+                    "roaming",
+                    ResourceField.TRUTH,
+                    "For laptops, and machines behind NAT: its agent dials the nodes and needs no open port. A missed backup starts when it is back."),
+            ResourceField.optional(
+                    "awayLimit",
+                    "TIME",
+                    "How long a roaming client may go without a good backup before that is reported. Default: 7d."),
+            ResourceField.optional(
                     "critical",
                     ResourceField.TRUTH,
                     "The business needs this client after a failover."),
@@ -225,6 +233,10 @@ public enum EditableResourceType {
                     "runLimit",
                     "TIME",
                     "Timeout for each hook, and for a dump that writes nothing, as in 10m. Default: 1h."),
+            ResourceField.optional(
+                    "shipWal",
+                    ResourceField.TRUTH,
+                    "Ship the WAL of its pgbase:// sources continuously, from their next backup on, so that a loss costs seconds."),
             ResourceField.optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
             ResourceField.optional(
                     "quota",

@@ -5,6 +5,7 @@ import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.AlertTimes;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.PolicyResource;
@@ -74,6 +75,8 @@ public final class MixedVersionGuard {
             return Optional.of(new Release(0, 3, 0));
         }
         if (resource.type() == Resource.Type.LINK
+                || resource.type() == Resource.Type.CLIENT
+                        && ClientResource.SINCE_0_3.stream().anyMatch(resource.info()::containsKey)
                 || resource.type() == Resource.Type.DEVICE
                         && (resource.info().containsKey(DeviceResource.REBUILD_AFTER_FIELD)
                                 || resource.info()
