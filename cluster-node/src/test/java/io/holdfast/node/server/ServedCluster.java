@@ -30,11 +30,14 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.dialin.DialInService;
 import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -71,6 +74,10 @@ public final class ServedCluster implements AutoCloseable {
     private final NodeConfig config;
     private final NodeServer node;
     private final AgentServer.Agent agent;
+
+    /** A node opens this port only once the cluster state has a roaming client. */
+    private final GrpcServerHost dialIn;
+
     private final Map<String, ManagedChannel> channels = new LinkedHashMap<>();
 
     /** Starts both, with all that they write in {@code folder}. */
@@ -111,6 +118,13 @@ public final class ServedCluster implements AutoCloseable {
         node = NodeServer.start(config, why -> {});
         node.revocations().current(true);
         try {
+            dialIn =
+                    GrpcServerHost.builder(pki.of(PeerIdentity.NODE, "l1"))
+                            .listen(new InetSocketAddress(HOST, 0))
+                            .service(
+                                    new DialInService((_, _) -> Optional.empty()),
+                                    DialInService.ROLES)
+                            .start();
             agent =
                     AgentServer.start(
                             new AgentConfig(
@@ -133,10 +147,11 @@ public final class ServedCluster implements AutoCloseable {
         new MemberCredentials(tls.root(), tls.chain(), tls.key()).save(folder);
     }
 
-    /** Where gRPC is served: by the agent, and by the node for sites, storage and catalog. */
+    /** Where gRPC is served: by the agent, and by the node for roaming agents, sites, storage and catalog. */
     public List<Endpoint> servers() {
         return List.of(
                 AGENT,
+                Endpoint.of(HOST, dialIn.port()),
                 config.listen().at(config.listen().site()),
                 config.listen().at(config.listen().storage().orElseThrow()),
                 config.listen().at(config.listen().catalog().orElseThrow()));
@@ -266,6 +281,7 @@ public final class ServedCluster implements AutoCloseable {
     public void close() {
         channels.values().forEach(ManagedChannel::shutdownNow);
         agent.close();
+        dialIn.abort();
         node.close();
     }
 }

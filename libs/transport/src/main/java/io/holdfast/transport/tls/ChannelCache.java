@@ -156,7 +156,7 @@ public final class ChannelCache implements AutoCloseable {
                 });
     }
 
-    /** Cuts all channels. */
+    /** Cuts all channels. Later calls get new ones. */
     @Override
     public void close() {
         channels.values().forEach(kept -> kept.channel().shutdownNow());

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * a connection. There are three limits besides the port's {@link HandshakeLimiter}:
  *
  * <ul>
- *   <li>the process: half of its file descriptors, and one connection for each 64 KiB of heap;
+ *   <li>the process: its file descriptors, less half of them or {@value #KEPT_FILES}, and one connection for each 64 KiB of heap;
  *   <li>connections that have not authenticated: {@value #MAX_PENDING}, shared evenly among addresses;
  *   <li>each authenticated peer: {@value #MAX_PER_AGENT} for an agent, {@value #MAX_PER_MEMBER} for others.
  * </ul>
@@ -35,6 +35,7 @@ public final class ConnectionLimiter implements AutoCloseable {
     static final int MAX_PER_AGENT = PeerAuthInterceptor.AGENT_CALLS;
     static final int MAX_PER_MEMBER = 256;
 
+    private static final long KEPT_FILES = 8192;
     private static final long HEAP_BYTES_EACH = 64 << 10;
     private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_SECONDS);
 
@@ -86,7 +87,8 @@ public final class ConnectionLimiter implements AutoCloseable {
     }
 
     static int maxOfProcess(long files, long heapBytes) {
-        return Math.clamp(Math.min(files / 2, heapBytes / HEAP_BYTES_EACH), 64, 1 << 20);
+        long sockets = files - Math.min(files / 2, KEPT_FILES);
+        return Math.clamp(Math.min(sockets, heapBytes / HEAP_BYTES_EACH), 64, 1 << 20);
     }
 
     /**

@@ -85,6 +85,9 @@ public final class GrpcTls {
     /** For agents and servers: a lost connection fails a backup of hours, and a busy machine may stand still for seconds. */
     private static final long PATIENT_KEEPALIVE_TIMEOUT_SECONDS = 20;
 
+    /** Longer than the server's, so that an idle laptop answers pings and sends none. */
+    private static final long DIAL_IN_KEEPALIVE_SECONDS = 40;
+
     private static final long IDLE_SECONDS = 60;
 
     /** A leader calls thousands of agents in a row, and an open connection takes tens of kilobytes. */
@@ -262,12 +265,23 @@ public final class GrpcTls {
     private static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
         return roles.contains(PeerIdentity.STORAGE)
-                ? new MultiConnectionChannel(() -> connection(endpoint, tls, trust, roles))
-                : connection(endpoint, tls, trust, roles);
+                ? new MultiConnectionChannel(
+                        () -> connection(endpoint, tls, trust, roles, KEEPALIVE_SECONDS))
+                : connection(endpoint, tls, trust, roles, KEEPALIVE_SECONDS);
+    }
+
+    /** A roaming agent's channel to a node, on which a call stays open for days. */
+    public static ManagedChannel dialIn(Endpoint node, TlsMaterial tls) {
+        Set<String> roles = Set.of(PeerIdentity.NODE);
+        return connection(node, tls, tls.trustManager(roles), roles, DIAL_IN_KEEPALIVE_SECONDS);
     }
 
     private static ManagedChannel connection(
-            Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
+            Endpoint endpoint,
+            TlsMaterial tls,
+            X509ExtendedTrustManager trust,
+            Set<String> roles,
+            long keepaliveSeconds) {
         boolean agent = roles.contains(PeerIdentity.AGENT);
         SslContextBuilder ssl =
                 SslContextBuilder.forClient().keyManager(tls.keyManager()).trustManager(trust);
@@ -281,6 +295,7 @@ public final class GrpcTls {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
         if (agent) {
+            tls.agentProxy().ifPresent(builder::proxyDetector);
             InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                     builder,
                     () -> BoundedTlsNegotiator.toAgent("the agent at " + endpoint, context));
@@ -288,7 +303,7 @@ public final class GrpcTls {
         ManagedChannel channel =
                 builder.decompressorRegistry(UNCOMPRESSED)
                         .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
-                        .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                        .keepAliveTime(keepaliveSeconds, TimeUnit.SECONDS)
                         .keepAliveTimeout(
                                 tls.identity().role().equals(PeerIdentity.AGENT)
                                         ? PATIENT_KEEPALIVE_TIMEOUT_SECONDS

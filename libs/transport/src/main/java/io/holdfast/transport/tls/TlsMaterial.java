@@ -1,5 +1,6 @@
 package io.holdfast.transport.tls;
 
+import io.grpc.ProxyDetector;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
@@ -64,6 +65,7 @@ public final class TlsMaterial {
     private volatile List<X509Certificate> chain;
     private volatile RevocationLookup revocations = RevocationLookup.NONE;
     private volatile long renewals;
+    private volatile Optional<ProxyDetector> agentProxy = Optional.empty();
 
     private TlsMaterial(MemberCredentials credentials, InstantSource clock, Optional<Path> folder)
             throws CertificateException {
@@ -135,6 +137,15 @@ public final class TlsMaterial {
     /** Sets the revocations against which peers are checked from now on. */
     public void obey(RevocationLookup newest) {
         revocations = newest;
+    }
+
+    /** Sets how channels of this identity reach roaming agents. */
+    public void reachesAgentsBy(ProxyDetector proxy) {
+        agentProxy = Optional.of(proxy);
+    }
+
+    Optional<ProxyDetector> agentProxy() {
+        return agentProxy;
     }
 
     /** Whose certificates are refused, on every call. */

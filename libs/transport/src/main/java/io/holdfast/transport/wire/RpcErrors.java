@@ -39,6 +39,9 @@ import org.slf4j.LoggerFactory;
  * </table>
  */
 public final class RpcErrors {
+    /** Why a roaming agent cannot be called. */
+    public static final String AWAY = "it roams, and is not connected";
+
     /** The trailer that holds an {@link ErrorDetail}. */
     public static final Metadata.Key<byte[]> DETAIL =
             Metadata.Key.of("holdfast-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
@@ -282,6 +285,9 @@ public final class RpcErrors {
 
     /** The usual reasons why no connection is made, without the transport's internals. */
     private static String connectFailure(String text) {
+        if (text.contains(AWAY)) {
+            return AWAY;
+        }
         return Stream.of(
                         "connection refused",
                         "no route to host",

@@ -199,6 +199,7 @@ class ConnectionLimiterTest {
     void theProcessLimitFollowsFilesAndHeap() {
         assertThat(ConnectionLimiter.maxOfProcess(1_024, 8L << 30)).isEqualTo(512);
         assertThat(ConnectionLimiter.maxOfProcess(1 << 20, 256L << 20)).isEqualTo(4_096);
+        assertThat(ConnectionLimiter.maxOfProcess(20_000, 8L << 30)).isEqualTo(11_808);
         assertThat(ConnectionLimiter.maxOfProcess(10, 1)).isEqualTo(64);
     }
 

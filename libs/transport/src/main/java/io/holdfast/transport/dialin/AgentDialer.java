@@ -1,0 +1,181 @@
+package io.holdfast.transport.dialin;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import io.holdfast.agent.proto.v1.AttachEvent;
+import io.holdfast.agent.proto.v1.AttachRequest;
+import io.holdfast.agent.proto.v1.DialInGrpc;
+import io.holdfast.agent.proto.v1.TunnelData;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a roaming agent attached to every node of both sites, and leads their tunnels to its own port. Thread-safe. */
+public final class AgentDialer implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(AgentDialer.class);
+
+    private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+    private static final int MOST_SERVERS = 32;
+
+    private final TlsMaterial tls;
+    private final InetSocketAddress own;
+    private final Consumer<List<Endpoint>> learned;
+    private final Map<Endpoint, Thread> dialling = new HashMap<>();
+    private boolean closed;
+
+    /**
+     * @param own where the agent listens, on loopback
+     * @param learned is given the list of nodes whenever one sends it, to {@link #dial} them
+     */
+    public AgentDialer(TlsMaterial tls, InetSocketAddress own, Consumer<List<Endpoint>> learned) {
+        this.tls = tls;
+        this.own = own;
+        this.learned = learned;
+    }
+
+    /** Attaches to these nodes, and to no others. */
+    public synchronized void dial(List<Endpoint> servers) {
+        for (Endpoint old : List.copyOf(dialling.keySet())) {
+            if (!servers.contains(old)) {
+                Objects.requireNonNull(dialling.remove(old)).interrupt();
+            }
+        }
+        for (Endpoint server : closed ? List.<Endpoint>of() : servers) {
+            dialling.computeIfAbsent(
+                    server,
+                    _ -> Thread.ofVirtual().name("dial-" + server).start(() -> keep(server)));
+        }
+    }
+
+    /** Drops all connections and dials at once: after a sleep or a change of address, the old ones are dead. */
+    public synchronized void redial() {
+        List<Endpoint> servers = List.copyOf(dialling.keySet());
+        dial(List.of());
+        dial(servers);
+    }
+
+    private void keep(Endpoint server) {
+        Duration pause = FIRST_PAUSE;
+        String told = "";
+        try {
+            while (true) {
+                long began = System.nanoTime();
+                String why = attach(server);
+                if (Thread.currentThread().isInterrupted()) {
+                    return;
+                }
+                if (System.nanoTime() - began > LONGEST_PAUSE.toNanos()) {
+                    pause = FIRST_PAUSE;
+                    told = "";
+                }
+                if (!why.equals(told)) {
+                    log.info("not connected to {}, and trying again: {}", server, why);
+                    told = why;
+                }
+                // At random, because all agents lose a node at the same moment.
+                Thread.sleep(
+                        ThreadLocalRandom.current()
+                                .nextLong(pause.toMillis() / 2, pause.toMillis()));
+                pause = Duration.ofMillis(Math.min(2 * pause.toMillis(), LONGEST_PAUSE.toMillis()));
+            }
+        } catch (InterruptedException e) {
+            // This node is no longer wanted.
+        }
+    }
+
+    /** Serves one connection. @return why it has ended */
+    private String attach(Endpoint server) {
+        ManagedChannel channel = GrpcTls.dialIn(server, tls);
+        try {
+            Iterator<AttachEvent> events =
+                    DialInGrpc.newBlockingStub(channel).attach(AttachRequest.getDefaultInstance());
+            for (boolean first = true; events.hasNext(); first = false) {
+                AttachEvent event = events.next();
+                if (first) {
+                    log.info("connected to {}", server);
+                }
+                if (event.getServersCount() > 0) {
+                    List<Endpoint> servers =
+                            event.getServersList().stream()
+                                    .limit(MOST_SERVERS)
+                                    .map(Endpoint::parse)
+                                    .toList();
+                    learned.accept(servers);
+                }
+                if (!event.getTunnel().isEmpty()) {
+                    Thread.ofVirtual()
+                            .name("tunnel")
+                            .start(() -> tunnel(channel, event.getTunnel()));
+                }
+            }
+            return "it has closed the connection";
+        } catch (StatusRuntimeException e) {
+            return String.valueOf(RpcErrors.of(e).getMessage());
+        } catch (FormatException e) {
+            return String.valueOf(e.getMessage());
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private void tunnel(ManagedChannel channel, ByteString id) {
+        try (Socket socket = new Socket(own.getAddress(), own.getPort())) {
+            TunnelBridge bridge = new TunnelBridge(socket);
+            ClientCallStreamObserver<TunnelData> call =
+                    (ClientCallStreamObserver<TunnelData>)
+                            DialInGrpc.newStub(channel).tunnel(new FromNode(bridge));
+            call.onNext(TunnelData.newBuilder().setTunnel(id).build());
+            bridge.pump(call);
+        } catch (IOException e) {
+            log.warn("cannot reach this agent's own port {}: {}", own, e.getMessage());
+        }
+    }
+
+    private record FromNode(TunnelBridge bridge)
+            implements ClientResponseObserver<TunnelData, TunnelData> {
+        @Override
+        public void beforeStart(ClientCallStreamObserver<TunnelData> call) {
+            call.setOnReadyHandler(bridge::onReady);
+        }
+
+        @Override
+        public void onNext(TunnelData message) {
+            bridge.onNext(message);
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            bridge.close();
+        }
+
+        @Override
+        public void onCompleted() {
+            bridge.close();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        dial(List.of());
+    }
+}

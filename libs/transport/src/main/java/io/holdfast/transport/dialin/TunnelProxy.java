@@ -1,0 +1,98 @@
+package io.holdfast.transport.dialin;
+
+import io.grpc.HttpConnectProxiedSocketAddress;
+import io.grpc.ProxiedSocketAddress;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * An HTTP CONNECT proxy on loopback that leads to attached agents, so that a node calls them with the same channels as all
+ * others. It gives a local user no more than an agent's open port would: the agent asks for a certificate.
+ */
+public final class TunnelProxy implements AutoCloseable {
+    private static final Pattern CONNECT = Pattern.compile("CONNECT ([0-9a-f-]{36}):");
+    private static final int MOST_REQUEST_BYTES = 1024;
+    private static final int REQUEST_MILLIS = 5_000;
+
+    private final DialInService agents;
+    private final ServerSocket listener;
+
+    /** Listens at a free port. */
+    public TunnelProxy(DialInService agents) throws IOException {
+        this.agents = agents;
+        this.listener = new ServerSocket(0, 1024, InetAddress.getLoopbackAddress());
+        Thread.ofVirtual().name("tunnel-proxy").start(this::accept);
+    }
+
+    /** The address by which gRPC reaches a client's agent. */
+    public ProxiedSocketAddress to(UUID client) {
+        return HttpConnectProxiedSocketAddress.newBuilder()
+                .setProxyAddress(listener.getLocalSocketAddress())
+                .setTargetAddress(InetSocketAddress.createUnresolved(client.toString(), 1))
+                .build();
+    }
+
+    private void accept() {
+        while (!listener.isClosed()) {
+            try {
+                Socket caller = listener.accept();
+                Thread.ofVirtual().name("tunnel").start(() -> serve(caller));
+            } catch (IOException e) {
+                // Closed, or out of files for a moment.
+                LockSupport.parkNanos(100_000_000);
+            }
+        }
+    }
+
+    private void serve(Socket caller) {
+        try (caller) {
+            caller.setSoTimeout(REQUEST_MILLIS);
+            Matcher request = CONNECT.matcher(head(caller.getInputStream()));
+            caller.setSoTimeout(0);
+            Optional<DialInService.Tunnel> tunnel =
+                    request.lookingAt() ? agents.open(request.group(1), caller) : Optional.empty();
+            try {
+                caller.getOutputStream()
+                        .write(
+                                ("HTTP/1.1 "
+                                                + (tunnel.isPresent()
+                                                        ? "200 OK"
+                                                        : "503 " + RpcErrors.AWAY)
+                                                + "\r\n\r\n")
+                                        .getBytes(StandardCharsets.US_ASCII));
+            } finally {
+                tunnel.ifPresent(DialInService.Tunnel::run);
+            }
+        } catch (IOException e) {
+            // The caller has given up.
+        }
+    }
+
+    private static String head(InputStream in) throws IOException {
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
+            int next = in.read();
+            if (next < 0 || head.length() == MOST_REQUEST_BYTES) {
+                throw new IOException("Not a CONNECT request");
+            }
+            head.append((char) next);
+        }
+        return head.toString();
+    }
+
+    @Override
+    public void close() throws IOException {
+        listener.close();
+    }
+}
