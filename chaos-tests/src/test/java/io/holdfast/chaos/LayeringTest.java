@@ -413,7 +413,7 @@ class LayeringTest {
     }
 
     @Test
-    void theAgentOnlyListensUntilAJobIsOrdered() {
+    void anAgentThatDoesNotRoamOnlyListensUntilAJobIsOrdered() {
         noClasses()
                 .that()
                 .resideInAnyPackage(in("agent"), in("storage.client"))

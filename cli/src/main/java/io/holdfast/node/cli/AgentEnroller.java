@@ -14,7 +14,10 @@ import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
@@ -73,6 +76,14 @@ final class AgentEnroller {
         } finally {
             Arrays.fill(passphrase, '\0');
         }
+    }
+
+    /** Where a roaming agent first dials. The nodes then tell it of each other. */
+    static List<Endpoint> dialIns(ClusterClient cluster) {
+        return cluster.context().nodes().stream()
+                .filter(node -> node.site() != Site.WITNESS)
+                .map(node -> NodeAddress.dialIn(node.rest()))
+                .toList();
     }
 
     record Enrolled(Saved<ResourceView> stored, List<Path> folders) {}
@@ -158,7 +169,7 @@ final class AgentEnroller {
                                 clusterDir == null ? cluster.context().clusterDir() : clusterDir,
                                 cluster.identity().root(),
                                 new SecureRandom())
-                        .begin(client.id(), ClientResource.of(client));
+                        .begin(client.id(), ClientResource.of(client), dialIns(cluster));
         boolean isNew = false;
         try {
             agents.seal(keys);

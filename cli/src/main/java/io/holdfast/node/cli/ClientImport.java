@@ -308,7 +308,11 @@ final class ClientImport {
         Saved<?> saved;
         try {
             for (ResourceView client : clients) {
-                all.add(enrolment.begin(client.id(), ClientResource.of(client.toResource())));
+                all.add(
+                        enrolment.begin(
+                                client.id(),
+                                ClientResource.of(client.toResource()),
+                                AgentEnroller.dialIns(cluster)));
                 all.getLast().seal(Objects.requireNonNull(keys.get(client.id())));
                 writes.add(ResourceView.of(all.getLast().recorded(client.toResource(), now), 0));
             }

@@ -173,7 +173,13 @@ final class InvitationIssuer {
                                     PeerIdentity.AGENT + "/" + read.id(),
                                     token,
                                     AgentJoinCommand.parcel(
-                                            client.name(), site, address.get(), keys))
+                                            client.name(),
+                                            site,
+                                            address.get(),
+                                            site == Site.LOCAL && client.roaming()
+                                                    ? AgentEnroller.dialIns(cluster)
+                                                    : List.of(),
+                                            keys))
                             .with(Invitation.SITE, site.word());
             if (archive.isPresent()) {
                 invitation =

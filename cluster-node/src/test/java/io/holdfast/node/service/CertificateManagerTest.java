@@ -155,7 +155,7 @@ class CertificateManagerTest {
         ClientResource client = TestCluster.client("y", "127.0.0.1:" + freePort(), "");
         AgentFolderCreator.Agents agents =
                 new AgentFolderCreator(folder, node.root(), new SecureRandom())
-                        .begin(CLIENT, client);
+                        .begin(CLIENT, client, List.of());
         Resource recorded = agents.recorded(client.toResource(CLIENT), since);
         assertThatThrownBy(() -> certify(Site.LOCAL)).isInstanceOf(ApiException.class);
         record.put(recorded);

@@ -11,6 +11,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.join.JoinClient;
 import io.holdfast.transport.join.JoinException;
 import io.holdfast.transport.join.JoinToken;
@@ -28,12 +29,14 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** {@code holdfast-agent join}: makes an agent's folder with a token, and starts the agent. */
 public final class AgentJoinCommand {
@@ -140,9 +143,17 @@ public final class AgentJoinCommand {
                 : UnreadableFileExplainer.home().resolve(".local/state/holdfast-agent");
     }
 
-    /** What an operator seals for an agent. */
-    public static Json.Builder parcel(String client, Site site, Endpoint address, ClientKeys keys) {
+    /**
+     * What an operator seals for an agent.
+     *
+     * @param servers the nodes that it dials; none unless it roams
+     */
+    public static Json.Builder parcel(
+            String client, Site site, Endpoint address, List<Endpoint> servers, ClientKeys keys) {
         return Json.object()
+                .put(
+                        "servers",
+                        servers.stream().map(Endpoint::toString).collect(Collectors.joining(" ")))
                 .put("client", client)
                 .put(
                         "instance",
@@ -192,6 +203,7 @@ public final class AgentJoinCommand {
                     AgentConfig.first(tls.identity().cluster(), listen)
                             .getBytes(StandardCharsets.UTF_8));
         }
+        setServers(config, servers(parcel));
         DurableFile.syncParent(home);
         JoinedAgentStarter program = new JoinedAgentStarter(home, tls);
         String runs = start ? program.start() : "Start it: " + program.byHand();
@@ -200,6 +212,28 @@ public final class AgentJoinCommand {
                 config,
                 runs,
                 joiner.done().filter(_ -> start).or(() -> otherPort(config, listen)));
+    }
+
+    private static List<Endpoint> servers(JsonView parcel) {
+        return Arrays.stream(
+                        parcel.optional("servers").map(JsonView::string).orElse("").split(" ", -1))
+                .filter(word -> !word.isEmpty())
+                .map(Endpoint::parse)
+                .toList();
+    }
+
+    /** A client may have begun or ceased to roam since its configuration was written. */
+    private static void setServers(Path config, List<Endpoint> servers) throws IOException {
+        try {
+            if (!AgentConfig.load(config).servers().equals(servers)) {
+                String text = TextFiles.decode(Files.readAllBytes(config));
+                DurableFile.write(
+                        config,
+                        AgentConfig.withServers(text, servers).getBytes(StandardCharsets.UTF_8));
+            }
+        } catch (AgentConfig.Invalid e) {
+            // Reported when the agent is started, or by otherPort.
+        }
     }
 
     /** A configuration that was there stays, and may name a port that nobody dials any more. */

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** Starts an agent that has just joined: by systemd where that runs and has the unit, else as a process of its own. */
@@ -23,6 +24,7 @@ final class JoinedAgentStarter {
     static final Path OF_UNITS = Path.of("/var/lib/holdfast-agent");
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration HANDSHAKE = Duration.ofSeconds(GrpcTls.HANDSHAKE_SECONDS);
     private static final Duration PAUSE = Duration.ofMillis(300);
 
     private final Path home;
@@ -178,29 +180,52 @@ final class JoinedAgentStarter {
 
     /** Waits until the new key answers at the agent's port: anybody may hold the port. */
     private boolean answers(Life life) throws IOException, InterruptedException {
-        Endpoint listen;
+        AgentConfig settings;
         try {
-            listen = AgentConfig.load(config).listen();
+            settings = AgentConfig.load(config);
         } catch (AgentConfig.Invalid e) {
             throw new IOException(e.getMessage(), e);
         }
+        long began = System.nanoTime();
+        while (address(settings).filter(this::answersAt).isEmpty()) {
+            if (!life.goesOn() || System.nanoTime() - began > PATIENCE.toNanos()) {
+                return false;
+            }
+            Thread.sleep(PAUSE);
+        }
+        return true;
+    }
+
+    /** Empty until a roaming agent has noted its port. */
+    private static Optional<Endpoint> address(AgentConfig settings) {
+        Endpoint listen = settings.listen();
+        if (settings.servers().isEmpty()) {
+            return Optional.of(
+                    listen.host().equals("0.0.0.0")
+                            ? Endpoint.of(AgentConfig.LOOPBACK, listen.requirePort())
+                            : listen);
+        }
+        try {
+            int port = Integer.parseInt(Files.readString(settings.portFile()).strip());
+            return Optional.of(Endpoint.of(AgentConfig.LOOPBACK, port));
+        } catch (IOException | NumberFormatException notYet) {
+            return Optional.empty();
+        }
+    }
+
+    private boolean answersAt(Endpoint address) {
         ManagedChannel channel =
-                GrpcTls.channel(
-                        listen.host().equals("0.0.0.0")
-                                ? Endpoint.of("127.0.0.1", listen.requirePort())
-                                : listen,
-                        tls,
-                        tls.chain().getFirst().getPublicKey());
+                GrpcTls.channel(address, tls, tls.chain().getFirst().getPublicKey());
         try {
             long began = System.nanoTime();
-            while (channel.getState(true) != ConnectivityState.READY) {
-                if (!life.goesOn() || System.nanoTime() - began > PATIENCE.toNanos()) {
-                    return false;
-                }
-                channel.resetConnectBackoff();
-                Thread.sleep(PAUSE);
+            ConnectivityState state = channel.getState(true);
+            while (state != ConnectivityState.READY
+                    && state != ConnectivityState.TRANSIENT_FAILURE
+                    && System.nanoTime() - began < HANDSHAKE.toNanos()) {
+                LockSupport.parkNanos(PAUSE.toNanos() / 10);
+                state = channel.getState(true);
             }
-            return true;
+            return state == ConnectivityState.READY;
         } finally {
             channel.shutdownNow();
         }

@@ -103,7 +103,11 @@ public final class AgentServer implements AgentMain.Program {
         try (agent) {
             Runtime.getRuntime().addShutdownHook(stop);
             out.println(
-                    "holdfast agent " + agent.identity().id() + " listens on " + agent.endpoint());
+                    "holdfast agent "
+                            + agent.identity().id()
+                            + (config.servers().isEmpty()
+                                    ? " listens on " + agent.endpoint()
+                                    : " dials " + config.servers()));
             out.flush();
             HeapTrimmer.start();
             makesWay.await();
@@ -120,6 +124,7 @@ public final class AgentServer implements AgentMain.Program {
         private final MediaAgentService service;
         private final ChannelCache channels;
         private final FileChannel lock;
+        private final Optional<RoamingConnection> roaming;
 
         private boolean closed;
 
@@ -129,7 +134,9 @@ public final class AgentServer implements AgentMain.Program {
                 GrpcServerHost host,
                 MediaAgentService service,
                 ChannelCache channels,
-                FileChannel lock) {
+                FileChannel lock,
+                Optional<RoamingConnection> roaming) {
+            this.roaming = roaming;
             this.identity = identity;
             this.endpoint = endpoint;
             this.host = host;
@@ -157,6 +164,7 @@ public final class AgentServer implements AgentMain.Program {
             closed = true;
             service.close();
             host.close();
+            roaming.ifPresent(RoamingConnection::close);
             channels.close();
             closeQuietly(lock);
         }
@@ -229,10 +237,7 @@ public final class AgentServer implements AgentMain.Program {
             GrpcServerHost host =
                     GrpcServerHost.builder(tls)
                             .alarms(alarms)
-                            .listen(
-                                    new InetSocketAddress(
-                                            BindAddressChooser.host(config.listen().host()),
-                                            config.listen().requirePort()))
+                            .listen(bound(config))
                             .service(service, MediaAgentService.SERVERS)
                             .service(rehearsal, RehearsalService.ROLES)
                             .service(
@@ -248,7 +253,13 @@ public final class AgentServer implements AgentMain.Program {
                                     new CredentialUpdateService(tls, revocations, keys),
                                     CredentialUpdateService.ROLES)
                             .start();
-            return new Agent(identity, config.listen(), host, service, channels, lock);
+            Optional<RoamingConnection> roaming =
+                    config.servers().isEmpty()
+                            ? Optional.empty()
+                            : Optional.of(
+                                    new RoamingConnection(
+                                            config, tls, host.port(), channels::close));
+            return new Agent(identity, config.listen(), host, service, channels, lock, roaming);
         } catch (IOException | RuntimeException e) {
             if (service != null) {
                 service.close();
@@ -257,6 +268,14 @@ public final class AgentServer implements AgentMain.Program {
             closeQuietly(lock);
             throw e;
         }
+    }
+
+    private static InetSocketAddress bound(AgentConfig config) {
+        return config.servers().isEmpty()
+                ? new InetSocketAddress(
+                        BindAddressChooser.host(config.listen().host()),
+                        config.listen().requirePort())
+                : AgentConfig.loopback(0);
     }
 
     private static FileChannel lock(Path dataDir) throws IOException {

@@ -8,6 +8,8 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -19,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,12 +42,58 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId what the certificate's cluster must be; empty: whatever the certificate says
  * @param workers threads of a job, 1 to 16; as many as there are processors, at least 2 and at most
  *     4, when it is missing
+ * @param servers the nodes that a roaming agent dials. With any, it opens no port, and {@code listen} is only its name
  */
 public record AgentConfig(
-        Endpoint listen, Path dataDir, Path identityDir, Optional<UUID> clusterId, int workers) {
+        Endpoint listen,
+        Path dataDir,
+        Path identityDir,
+        Optional<UUID> clusterId,
+        int workers,
+        List<Endpoint> servers) {
+    /** Where a roaming agent listens for its own tunnels. */
+    public static final String LOOPBACK = "127.0.0.1";
+
     private static final int MAX_BYTES = 1 << 16;
     private static final Set<String> KEYS =
-            Set.of("listen", "dataDir", "identityDir", "clusterId", "workers");
+            Set.of("listen", "dataDir", "identityDir", "clusterId", "workers", "servers");
+
+    /** That of an agent which nodes dial. */
+    public AgentConfig(
+            Endpoint listen,
+            Path dataDir,
+            Path identityDir,
+            Optional<UUID> clusterId,
+            int workers) {
+        this(listen, dataDir, identityDir, clusterId, workers, List.of());
+    }
+
+    /** A port on {@link #LOOPBACK}. */
+    public static InetSocketAddress loopback(int port) {
+        return new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), port);
+    }
+
+    /** Where a roaming agent notes its port on {@link #LOOPBACK}. */
+    public Path portFile() {
+        return dataDir.resolve("port");
+    }
+
+    /** The text of a file with other {@link #servers}; none for an agent that nodes dial. */
+    public static String withServers(String text, List<Endpoint> servers) {
+        SortedMap<String, Json> fields = new TreeMap<>();
+        Json.parse(text).view().entries().forEach((key, value) -> fields.put(key, value.value()));
+        fields.remove("servers");
+        if (!servers.isEmpty()) {
+            fields.put(
+                    "servers",
+                    new Json.Arr(
+                            servers.stream()
+                                    .map(one -> Json.of(one.toString()))
+                                    .map(Json.class::cast)
+                                    .toList()));
+        }
+        return new Json.Obj(fields).pretty() + "\n";
+    }
 
     /** All that is wrong with a configuration, one line each. */
     public static final class Invalid extends Exception {
@@ -149,6 +199,12 @@ public record AgentConfig(
                                 }
                                 return count;
                             });
+            List<Endpoint> servers =
+                    optional(
+                                    root,
+                                    "servers",
+                                    v -> v.list().stream().map(AgentConfig::endpoint).toList())
+                            .orElse(List.of());
             for (String key : root.entries().keySet()) {
                 if (!KEYS.contains(key)) {
                     problem(at(key), "unknown key '" + key + "'; known are " + sorted());
@@ -158,7 +214,12 @@ public record AgentConfig(
                 throw new Invalid(problems);
             }
             return new AgentConfig(
-                    listen, dataDir, identityDir, clusterId, workers.orElse(defaultWorkers()));
+                    listen,
+                    dataDir,
+                    identityDir,
+                    clusterId,
+                    workers.orElse(defaultWorkers()),
+                    servers);
         }
 
         private <T> @Nullable T required(JsonView root, String key, Function<JsonView, T> read) {

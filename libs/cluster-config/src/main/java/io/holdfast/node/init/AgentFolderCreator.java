@@ -61,14 +61,19 @@ public final class AgentFolderCreator {
      * First step: makes the folders, each with a new key and {@code agent.json}.
      *
      * @param id of the client's resource
+     * @param nodes where they let agents dial in, which only a roaming client's does
      * @throws IOException when a folder cannot be written; nothing is left
      */
-    public Agents begin(UUID id, ClientResource client) throws IOException {
+    public Agents begin(UUID id, ClientResource client, List<Endpoint> nodes) throws IOException {
         Agents agents = new Agents(id);
         try {
-            agents.add(client.name(), Site.LOCAL, client.address());
+            agents.add(
+                    client.name(),
+                    Site.LOCAL,
+                    client.address(),
+                    client.roaming() ? nodes : List.of());
             if (client.drAddress().isPresent()) {
-                agents.add(client.name(), Site.DR, client.drAddress().get());
+                agents.add(client.name(), Site.DR, client.drAddress().get(), List.of());
             }
             return agents;
         } catch (IOException | RuntimeException e) {
@@ -87,7 +92,8 @@ public final class AgentFolderCreator {
             this.client = client;
         }
 
-        private void add(String name, Site site, Endpoint address) throws IOException {
+        private void add(String name, Site site, Endpoint address, List<Endpoint> servers)
+                throws IOException {
             Path folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word());
             for (int again = 2; Files.exists(folder); again++) {
                 folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word() + "-" + again);
@@ -98,7 +104,9 @@ public final class AgentFolderCreator {
             Pem.writeKey(agent.identity().resolve("key.pem"), agent.pair().getPrivate());
             ClusterFolderLayout.write(
                     folder.resolve("agent.json"),
-                    AgentConfig.first(CertificateAuthority.clusterOf(root), address));
+                    AgentConfig.withServers(
+                            AgentConfig.first(CertificateAuthority.clusterOf(root), address),
+                            servers));
         }
 
         /** The folders. */
