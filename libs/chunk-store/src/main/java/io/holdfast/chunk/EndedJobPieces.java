@@ -2,7 +2,9 @@ package io.holdfast.chunk;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Jobs that ended some time ago, with the PIECE frame that each reported to the leader. Any other complete piece of such a job is
@@ -12,15 +14,26 @@ import java.util.UUID;
  * @param pieces by job; empty where a job has reported none
  * @param revoked until which second since 1970 clients are revoked: the part pieces of their jobs until then are orphans, too, also
  *     where the cluster state has dropped the job
+ * @param reported the values of {@code pieces}. An adopted checkpoint of WAL is reported by another job than the one in its header
  */
-public record EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked) {
+public record EndedJobPieces(
+        Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked, Set<ChunkId> reported) {
     /** No ended jobs, so no piece is an orphan. */
     public static final EndedJobPieces NONE = new EndedJobPieces(Map.of());
 
-    /** Copies both. */
+    /** Copies all. */
     public EndedJobPieces {
         pieces = Map.copyOf(pieces);
         revoked = Map.copyOf(revoked);
+        reported = Set.copyOf(reported);
+    }
+
+    /** Of these jobs. */
+    public EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked) {
+        this(
+                pieces,
+                revoked,
+                pieces.values().stream().flatMap(Optional::stream).collect(Collectors.toSet()));
     }
 
     /** Whose parts end by themselves. */
@@ -36,7 +49,6 @@ public record EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long
 
     /** Whether a whole piece is an orphan. */
     public boolean disown(UUID job, ChunkId header) {
-        Optional<ChunkId> reported = pieces.get(job);
-        return reported != null && !reported.equals(Optional.of(header));
+        return pieces.containsKey(job) && !reported.contains(header);
     }
 }

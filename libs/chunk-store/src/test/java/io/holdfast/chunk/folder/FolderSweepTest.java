@@ -208,6 +208,24 @@ class FolderSweepTest {
         assertThat(ids(first)).noneMatch(this::holds);
     }
 
+    /** As an adopted checkpoint of WAL is. */
+    @Test
+    void aPieceThatAnotherJobHasReportedStays() throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 30);
+        ChunkId adopted = put(Samples.SESSION, frames);
+        store.release(Samples.SESSION);
+        UUID job = PieceHeader.parse(frames.getLast()).job();
+        EndedJobPieces ended =
+                new EndedJobPieces(
+                        Map.of(job, Optional.empty(), new UUID(7, 7), Optional.of(adopted)));
+        for (int i = 0; i < 2; i++) {
+            day += 2;
+            store.mark(order(), Set.of(), ended);
+        }
+        var _ = sweep();
+        assertThat(whole(frames)).isTrue();
+    }
+
     /** Whoever orders it, and whatever the leader's record says. */
     @Test
     void aLockedPieceStaysUntilItsLockIsOverByTheStoresOwnClock() throws Exception {

@@ -10,6 +10,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.Map;
@@ -61,7 +62,8 @@ final class PieceTicketCheck {
         PieceFields fields = ticket.getFields();
         CatalogRecord record = piece.record();
         boolean ordered =
-                ticket.getPiece().equals(WireCodec.bytes(record.piece()))
+                (ticket.getPiece().equals(WireCodec.bytes(record.piece()))
+                                || isCheckpoint(piece, ticket))
                         && ticket.getJob().equals(WireCodec.bytes(piece.job()))
                         && ticket.getDomain().equals(WireCodec.bytes(piece.domain()))
                         && fields.getClient().equals(WireCodec.bytes(record.client()))
@@ -88,11 +90,25 @@ final class PieceTicketCheck {
         }
     }
 
+    private static boolean isCheckpoint(PieceHeader piece, TicketBody ticket) {
+        return WalSource.isType(ticket.getFields().getType())
+                && WalSource.checkpointId(
+                                WireCodec.uuid(ticket.getPiece(), "backup id"),
+                                piece.root().toString())
+                        .equals(piece.record().piece());
+    }
+
     /** Beside what was ordered there may be what only the agent knows. A lock, for one, is not its to set. */
     private static boolean isOrdered(Map<String, String> optional, Map<String, String> ordered) {
         return optional.entrySet().containsAll(ordered.entrySet())
                 && optional.keySet().stream()
-                        .allMatch(key -> ordered.containsKey(key) || ADDED.contains(key));
+                        .allMatch(key ->
+                                ordered.containsKey(key)
+                                        || ADDED.contains(key)
+                                        || key.equals(WalSource.COVERS)
+                                                && WalSource.Coverage.parse(
+                                                                optional.getOrDefault(key, ""))
+                                                        .isPresent());
     }
 
     private static PieceHeader requirePiece(byte[] frame) {

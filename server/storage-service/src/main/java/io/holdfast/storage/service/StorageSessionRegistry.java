@@ -5,6 +5,7 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.standard.WalSource;
 import io.holdfast.storage.service.ClientBudget.Exclusive;
 import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.auth.JobTickets;
@@ -112,7 +113,11 @@ final class StorageSessionRegistry {
          * @throws io.grpc.StatusRuntimeException REFUSED for too many
          */
         void commit(long now) {
-            long may = FEW_COMMITS + (now - spent.since) / COMMIT_NANOS;
+            long each =
+                    WalSource.isType(ticket.getFields().getType())
+                            ? CHECKPOINT_NANOS
+                            : COMMIT_NANOS;
+            long may = FEW_COMMITS + (now - spent.since) / each;
             if (purpose == Purpose.BACKUP && spent.commits.incrementAndGet() > may) {
                 throw RpcErrors.refused(
                         "Job " + spent.job + " has asked for more than " + may + " commits",
@@ -187,6 +192,7 @@ final class StorageSessionRegistry {
     /** An agent commits its piece, and every ten minutes what it has sent so far; after a restart it begins anew. */
     static final int FEW_COMMITS = 20;
 
+    private static final long CHECKPOINT_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long COMMIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** Backups that send without grants, which saves a round trip for each request. The other write streams are for replication and older agents. */
