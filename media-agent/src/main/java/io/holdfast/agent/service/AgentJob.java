@@ -40,6 +40,7 @@ final class AgentJob {
     private @Nullable Outcome outcome;
     private volatile boolean stopping;
     private boolean checkpointing;
+    private volatile boolean isLog;
 
     AgentJob(UUID id) {
         this.id = id;
@@ -50,6 +51,23 @@ final class AgentJob {
         this.id = id;
         this.lines.addAll(finished.log());
         this.outcome = finished.outcome();
+    }
+
+    /** Makes it a job that ships a log: asked to stop, it completes. */
+    void shipsLog() {
+        isLog = true;
+    }
+
+    boolean isLog() {
+        return isLog;
+    }
+
+    private void askToStop() {
+        if (isLog) {
+            monitor.finish();
+        } else {
+            monitor.cancel();
+        }
     }
 
     UUID id() {
@@ -104,7 +122,7 @@ final class AgentJob {
     /** The agent stops: the job ends as failed, not as cancelled. */
     void stop() {
         stopping = true;
-        monitor.cancel();
+        askToStop();
     }
 
     /** Asks the job to stop. Where somebody wants it cancelled, before or after, nothing goes on with it. */
@@ -112,7 +130,7 @@ final class AgentJob {
         checkpointing =
                 reason == CancelRequest.Reason.CHECKPOINT
                         && (checkpointing || !monitor.isCancelled());
-        monitor.cancel();
+        askToStop();
     }
 
     /** Whether it was asked to stop because another job goes on with it. */

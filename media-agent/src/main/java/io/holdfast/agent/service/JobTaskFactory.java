@@ -27,6 +27,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.auth.JobTickets;
@@ -34,6 +35,7 @@ import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -88,7 +90,7 @@ final class JobTaskFactory {
         boolean incremental =
                 switch (what.getLevel()) {
                     case "full" -> false;
-                    case "incremental" -> true;
+                    case "incremental", WalSource.LEVEL -> true;
                     default ->
                             throw RpcErrors.refused(
                                     "Refused level '" + what.getLevel() + "'",
@@ -116,7 +118,10 @@ final class JobTaskFactory {
         }
         ChangeReporter reporter =
                 new ChangeReporter(
-                        keys, WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES));
+                        keys,
+                        what.getLevel().equals(WalSource.LEVEL)
+                                ? List.of()
+                                : WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES));
         JobTask work =
                 monitor -> {
                     try (RemoteStorage session =

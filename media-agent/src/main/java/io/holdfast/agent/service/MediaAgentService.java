@@ -60,6 +60,7 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -94,7 +95,7 @@ import org.slf4j.LoggerFactory;
  * <p>A job runs in threads of its own and outlives the stream that ordered it. Its outcome is durable
  * before anybody sees it, and stays until it is acknowledged; ordering the same job again attaches to
  * it, or answers its outcome, also after a restart of the agent. At most {@value #RUNNING_JOBS} jobs
- * run at once, and as many restores of other clients' pieces, which may never end; further ones wait; beyond {@value #OPEN_JOBS} an order is answered UNAVAILABLE.
+ * run at once, and as many restores of other clients' pieces, which may never end; further ones wait, except those that ship WAL; beyond {@value #OPEN_JOBS} an order is answered UNAVAILABLE.
  *
  * <p>Orders are accepted only from peers of role {@code node} and in the present epoch; the job then carries the epoch of its order
  * to the storage, which refuses it when it has become stale.
@@ -202,7 +203,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         @Override
         public boolean isIdle() {
             synchronized (MediaAgentService.this) {
-                return jobs.values().stream().allMatch(AgentJob::hasEnded);
+                return jobs.values().stream().allMatch(job -> job.hasEnded() || job.isLog());
             }
         }
 
@@ -326,7 +327,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         AgentJob job = new AgentJob(id);
         jobs.put(id, job);
         Semaphore turns = order.getRestore().hasGrant() ? runningGranted : running;
-        Thread.ofPlatform().name("job-" + id).daemon().start(() -> perform(job, work, turns));
+        if (order.getBackup().getLevel().equals(WalSource.LEVEL)) {
+            job.shipsLog();
+        }
+        Thread.ofPlatform()
+                .name("job-" + id)
+                .daemon()
+                .start(() -> perform(job, work, job.isLog() ? new Semaphore(1) : turns));
         return job;
     }
 

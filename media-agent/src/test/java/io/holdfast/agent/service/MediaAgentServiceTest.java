@@ -86,6 +86,7 @@ class MediaAgentServiceTest {
                         "snap",
                         "postgres",
                         "pgbase",
+                        "pgwal",
                         "mariadb",
                         "mysql",
                         "sqlite",

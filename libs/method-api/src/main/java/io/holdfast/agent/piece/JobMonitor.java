@@ -7,8 +7,10 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.PathEscaper;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -70,6 +72,8 @@ public final class JobMonitor {
     private volatile Optional<PieceHeader> committedPiece = Optional.empty();
     private volatile String phase = FIRST_PHASE;
     private volatile boolean cancelled;
+    private volatile boolean finishing;
+    private volatile Progress checkpoint = Progress.getDefaultInstance();
     private volatile long mostBytes = Long.MAX_VALUE;
     private volatile long mostEntries = Long.MAX_VALUE;
     private volatile long room = Long.MAX_VALUE;
@@ -89,6 +93,25 @@ public final class JobMonitor {
     /** Asks the job to stop; it ends with a {@link CancellationException} soon. */
     public void cancel() {
         cancelled = true;
+    }
+
+    /** Asks a job that has no end of its own to store what there is, and to complete. */
+    public void finish() {
+        finishing = true;
+    }
+
+    /** Whether {@link #finish} was called. */
+    public boolean isFinishing() {
+        return finishing;
+    }
+
+    void checkpointed(ChunkId header) {
+        checkpoint = checkpoint.toBuilder().setCheckpoint(WireCodec.bytes(header)).build();
+    }
+
+    /** Reports that the newest checkpoint has all that its database had committed before a moment. */
+    public void covers(Instant moment) {
+        checkpoint = checkpoint.toBuilder().setCoveredSecond(moment.getEpochSecond()).build();
     }
 
     /** Whether it was asked to stop. */
@@ -360,7 +383,7 @@ public final class JobMonitor {
     /** Where the job is now. */
     public Progress progress() {
         JobStorage with = session;
-        return Progress.newBuilder()
+        return checkpoint.toBuilder()
                 .setFiles(files.sum())
                 .setBytesRead(bytesRead.sum())
                 .setBytesNew(bytesNew.sum())

@@ -12,10 +12,12 @@ import io.holdfast.chunk.Reference;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -52,6 +54,7 @@ public final class PieceWriter {
     private final PartPieces parts;
     private volatile List<Contents> beside = List.of();
     private volatile boolean hasTop;
+    private volatile Map<String, String> fields = Map.of();
     private final List<Lane> lanes = new CopyOnWriteArrayList<>();
 
     /**
@@ -185,7 +188,7 @@ public final class PieceWriter {
             storage.awaitDurable();
             monitor.checkCancelled();
             source.beforeCommit();
-            return commit(root, contents);
+            return commit(spec.record(), root, contents);
         } catch (ChunkUploader.Failed e) {
             throw Objects.requireNonNull(e.getCause());
         } catch (CancellationException e) {
@@ -220,9 +223,37 @@ public final class PieceWriter {
         return monitor;
     }
 
-    private Result commit(Reference root, Contents contents) throws IOException {
-        CatalogRecord record = spec.record();
+    /** Sets the moments that the piece, or the next checkpoint, can restore. */
+    public void covers(WalSource.Coverage moments) {
+        fields = Map.of(WalSource.COVERS, moments.text());
+    }
+
+    /** Commits a whole piece of what a source with one lane has so far; see {@link WalSource}. The source goes on. */
+    public void checkpoint(Lane lane, Contents contents) throws IOException {
+        lane.flush();
+        Reference root = lane.manifest.root(contents.top());
+        lane.sink.finish();
+        storage.flush();
+        storage.awaitDurable();
+        UUID id = WalSource.checkpointId(spec.record().piece(), root.id().toString());
+        if (!(commit(spec.record().withPiece(id), root, contents) instanceof Committed done)) {
+            throw new JobFailed("The storage lacks chunks that it was sent; check its store");
+        }
+        monitor.checkpointed(done.header());
+    }
+
+    /** For a source that catches unchecked I/O errors: the cause of its own. A storage's is thrown on. */
+    public static IOException ofSource(UncheckedIOException e) {
+        if (e instanceof ChunkUploader.Failed) {
+            throw e;
+        }
+        return Objects.requireNonNull(e.getCause());
+    }
+
+    private Result commit(CatalogRecord record, Reference root, Contents contents)
+            throws IOException {
         SortedMap<String, String> optional = new TreeMap<>(record.optional());
+        optional.putAll(fields);
         optional.putIfAbsent("job", spec.job().toString());
         optional.putIfAbsent("files", Long.toString(contents.files()));
         optional.putIfAbsent("root", root.id().toString());

@@ -1,5 +1,6 @@
 package io.holdfast.agent.stream;
 
+import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.KnownChunk;
@@ -9,6 +10,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.standard.WalSource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,24 +31,31 @@ public final class DumpWriter {
     private final Context context;
     private final Map<String, ManifestEntry> streams = new HashMap<>();
     private final Map<String, DumpWriter> folders = new HashMap<>();
+
+    /** Folders whose node is written already. */
+    private final Map<String, PieceWriter.Contents> closed = new HashMap<>();
+
     private List<PieceWriter.Contents> tree = List.of();
 
     /**
      * What all folders of one source share.
      *
-     * @param micros when the backup began
+     * @param source the one that is dumped
      */
     record Context(
             PieceWriter writer,
             PieceWriter.Lane lane,
-            UUID job,
-            long micros,
-            boolean incremental,
-            Earlier earlier) {}
+            Method.Backup backup,
+            String source,
+            Earlier earlier) {
+        long micros() {
+            return backup.piece().record().backupTimeMicros();
+        }
+    }
 
-    /** Finds the last dump of the source. */
+    /** Finds the last dump of a source. */
     interface Earlier {
-        Optional<StoredDump> find() throws IOException;
+        Optional<StoredDump> find(String source) throws IOException;
     }
 
     DumpWriter(Context context) {
@@ -60,12 +69,22 @@ public final class DumpWriter {
 
     /** The backup's job. */
     public UUID job() {
-        return context.job();
+        return context.backup().piece().job();
+    }
+
+    /** The id of the client that is backed up. */
+    public UUID client() {
+        return context.backup().keys().client();
+    }
+
+    /** Whether the client's PostgreSQL servers are to ship their WAL. */
+    public boolean shipsWal() {
+        return context.backup().order().getShipWal();
     }
 
     /** Whether the order lets the method skip reading what it knows to be unchanged. */
     public boolean incremental() {
-        return context.incremental();
+        return context.backup().incremental();
     }
 
     /**
@@ -138,6 +157,7 @@ public final class DumpWriter {
      * can read it, which it cannot any content.
      */
     public void note(String key, String value) {
+        streams.keySet().removeIf(name -> name.startsWith(key + "="));
         put(key + "=" + value, 0, List.of());
     }
 
@@ -154,7 +174,35 @@ public final class DumpWriter {
 
     /** The last dump of this source, if the storage has it. Its streams cannot be read, but {@link #keep} takes them. */
     public Optional<StoredDump> before() throws IOException {
-        return context.earlier().find();
+        return newest(context.source());
+    }
+
+    /** As {@link #before}, of another source that the order names a piece of. */
+    public Optional<StoredDump> newest(String source) throws IOException {
+        return context.earlier().find(source);
+    }
+
+    /** Adds a stored folder with all that is in it, by reference. */
+    public void keepFolder(String name, StoredDump folder) throws IOException {
+        closed.put(name, folder.contentsAs(utf8(name)));
+    }
+
+    /** Writes a {@link #folder} for good, so that checkpoints do not write it again. Does nothing if there is none. */
+    public void closeFolder(String name) throws IOException {
+        DumpWriter folder = folders.remove(name);
+        if (folder != null) {
+            closed.put(name, folder.written(name));
+        }
+    }
+
+    /** See {@link PieceWriter#covers}. */
+    public void covers(WalSource.Coverage moments) {
+        context.writer().covers(moments);
+    }
+
+    /** Commits the dump as it is now, as a piece of its own. Only for the top folder of a job's only source. */
+    public void checkpoint() throws IOException {
+        context.writer().checkpoint(context.lane(), written(""));
     }
 
     /** Adds the streams and notes of {@link #before}, without its folders. Nothing is read, sent or stored for it. */
@@ -186,6 +234,7 @@ public final class DumpWriter {
     /** Writes the folder's node. */
     PieceWriter.Contents written(String name) throws IOException {
         List<PieceWriter.Contents> all = new ArrayList<>(tree);
+        all.addAll(closed.values());
         streams.values().forEach(file -> all.add(new PieceWriter.Contents(file, file.size(), 1)));
         for (Map.Entry<String, DumpWriter> folder : folders.entrySet()) {
             all.add(folder.getValue().written(folder.getKey()));

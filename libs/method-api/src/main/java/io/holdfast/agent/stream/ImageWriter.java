@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -71,7 +70,7 @@ final class ImageWriter {
                 lane.requireSize((long) BLOCK_BYTES * chunks.size());
             }
         } catch (UncheckedIOException e) {
-            throw Objects.requireNonNull(e.getCause());
+            throw PieceWriter.ofSource(e);
         }
     }
 

@@ -5,6 +5,7 @@ import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.chunk.ManifestEntry;
@@ -268,6 +269,26 @@ public final class StoredDump {
         return folder == null
                 ? Optional.empty()
                 : Optional.of(new StoredDump(piece, folder, monitor, job, order));
+    }
+
+    /** Of its folders, sorted. */
+    public List<String> folderNames() {
+        return folders.keySet().stream().sorted().toList();
+    }
+
+    /** This folder as an entry of another piece, with the sums of all that is in it. */
+    PieceWriter.Contents contentsAs(byte[] name) throws IOException {
+        long bytes = files.values().stream().mapToLong(ManifestEntry::size).sum();
+        long count = files.size();
+        for (String inner : folders.keySet()) {
+            PieceWriter.Contents below = folder(inner).orElseThrow().contentsAs(name);
+            bytes += below.bytes();
+            count += below.files();
+        }
+        return new PieceWriter.Contents(
+                ManifestEntry.directory(name, top.attributes(), top.subtree().orElseThrow()),
+                bytes,
+                count);
     }
 
     /** The dump's own folder. */

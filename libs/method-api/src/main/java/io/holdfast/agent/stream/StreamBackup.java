@@ -18,6 +18,7 @@ import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
@@ -278,13 +279,13 @@ public final class StreamBackup {
                         new DumpWriter.Context(
                                 writer,
                                 lane,
-                                backup.piece().job(),
-                                micros(),
-                                backup.incremental(),
-                                () -> before(source, storage, writer.monitor())));
+                                backup,
+                                source,
+                                wanted -> before(wanted, storage, writer.monitor())));
         writer.monitor()
                 .allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
-        try (PartPieces.Saving _ = writer.parts().every(PART_EVERY)) {
+        try (PartPieces.Saving _ =
+                WalSource.isWal(source) ? () -> {} : writer.parts().every(PART_EVERY)) {
             Objects.requireNonNull(dumpings.get(source)).into(dump);
             sizes.put(source, dump.ownBytes());
             return dump.written(name);

@@ -19,7 +19,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /** Stores a remote tree as single files. One with the size and time that it had in the previous backup is not fetched. Used once. */
@@ -85,7 +84,7 @@ final class TreeWriter {
             closeFolders(0);
             return top;
         } catch (UncheckedIOException e) {
-            throw Objects.requireNonNull(e.getCause());
+            throw PieceWriter.ofSource(e);
         }
     }
 

@@ -14,6 +14,7 @@ public final class DatabaseMethods {
         return List.of(
                 new PostgresMethod(version, home),
                 new PgBaseBackupMethod(version, home),
+                new PgWalMethod(version, home),
                 new MariaDbMethod("mariadb", version, home),
                 new MariaDbMethod("mysql", version, home),
                 new SqliteMethod(version, home),

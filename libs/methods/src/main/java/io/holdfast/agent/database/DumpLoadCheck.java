@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 public record DumpLoadCheck(Path home) {
     private static final List<String> METHODS =
-            List.of("postgres", "pgbase", "mariadb", "mysql", "sqlite", "libvirt");
+            List.of("postgres", "pgbase", "pgwal", "mariadb", "mysql", "sqlite", "libvirt");
     private static final Duration WATCH = Duration.ofMillis(200);
     private static final int MOST_CHARS = 600;
 
@@ -142,7 +142,7 @@ public record DumpLoadCheck(Path home) {
 
     /** Those of the source's own server; a stand-in may know only its main one. */
     private DatabaseConnectionConfig settings(Source source) throws IOException {
-        boolean isBase = source.method().equals("pgbase");
+        boolean isBase = source.method().matches("pgbase|pgwal");
         String kind = isBase ? PgClientRunner.KIND : source.method();
         try {
             return isBase

@@ -48,6 +48,8 @@ final class PgBaseBackup {
                                 monitor,
                                 COMMIT
                                         + "SELECT system_identifier || ',' || pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()");
+        Optional<String> walStart =
+                dump.shipsWal() ? prepareShipping(postgres, dump) : Optional.empty();
         List<String> tablespaces = tablespaceStreams(postgres, monitor);
         copy(postgres, tablespaces, dump);
         // Replaying CREATE TABLESPACE would write into the original's folder.
@@ -57,13 +59,17 @@ final class PgBaseBackup {
         }
         dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
         PgExternalConfigFiles.add(postgres, dump);
+        PitrLogs.Clock clock =
+                () -> postgres.sql(monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))");
+        if (walStart.isPresent()) {
+            dump.note(PgWalRange.NOTE, walStart.get());
+            PitrLogs.noteEnd(dump, clock);
+        }
         if (archive.isPresent()) {
             PitrLogs.add(
                     dump,
                     position,
-                    () ->
-                            postgres.sql(
-                                    monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))"),
+                    clock,
                     (from, logs) -> {
                         if (!dump.before()
                                 .orElseThrow()
@@ -76,13 +82,27 @@ final class PgBaseBackup {
         }
     }
 
+    /** Has the server keep its WAL from now on. @return where that begins; empty, with a warning, if it cannot */
+    private static Optional<String> prepareShipping(PgClientRunner postgres, DumpWriter dump)
+            throws IOException {
+        try {
+            var _ = PgWalSlot.ensure(postgres, dump.client(), dump.monitor());
+            return Optional.of(postgres.sql(dump.monitor(), PgWalRange.NOW));
+        } catch (JobFailed e) {
+            dump.monitor().warn("No WAL is shipped after this base backup. " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
     /** The folder of archived WAL; where this backup cannot keep any, the job's log says why. */
     private static Optional<Path> walArchive(PgClientRunner postgres, JobMonitor monitor)
             throws IOException {
         Path settings = postgres.server().file();
         Optional<Path> archive = postgres.server().get("logs").map(Path::of);
         if (archive.isEmpty()) {
-            monitor.say("logs", "none are kept: " + settings + " names no folder of archived WAL");
+            monitor.say(
+                    "logs",
+                    "this backup keeps none: " + settings + " names no folder of archived WAL");
         } else if (postgres.isStandby(monitor)) {
             monitor.warn(
                     "The base backup is complete, but has no logs for --until: this server is a standby. Back up its primary, or remove 'logs' from "

@@ -77,6 +77,7 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
         JobMonitor monitor = stored.monitor();
         Optional<Instant> until = PitrLogs.until(output);
         StoredDump base = PitrLogs.base(stored, until);
+        boolean isShipped = stored.folder(PgWalShipper.BASE).isPresent();
         Path folder = Path.of(output.location());
         Path spaces = folder.resolve(output.param(TABLESPACES).orElse(TABLESPACES));
         boolean hasSpaces = base.names().contains(PgBaseBackup.BASE_WITH_TABLESPACES);
@@ -89,7 +90,8 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
         }
         String told =
                 RestoreUndoLog.told(stored, false, "The server in " + folder)
-                        + until.map(moment -> " as it was before " + moment).orElse("")
+                        + until.map(moment -> " as it was before " + moment)
+                                .orElse(isShipped ? " as it was at " + PitrLogs.taken(stored) : "")
                         + (hasSpaces ? ", with its tablespaces in " + spaces : "");
         if (stored.dryRun()) {
             return told;
@@ -103,7 +105,13 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
                 create(server, spaces, restore);
                 extractTablespaces(server, base, folder, spaces);
             }
-            if (until.isPresent()) {
+            Optional<PgWalRange> shipped = Optional.empty();
+            if (isShipped) {
+                try (PgWalExtractor wal =
+                        new PgWalExtractor(server, folder.resolve("pg_wal"), stored)) {
+                    shipped = Optional.of(wal.extract());
+                }
+            } else if (until.isPresent()) {
                 StoredDump logs = PitrLogs.after(base);
                 for (String name : logs.names()) {
                     logs.feed(name, writer(server, folder.resolve("pg_wal").resolve(name)));
@@ -113,7 +121,7 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
             PgVersion version =
                     PgVersion.parse(
                             run(server, monitor, "cat", folder.resolve("PG_VERSION").toString()));
-            new PgRecovery(server, folder, version, monitor).run(until, restore);
+            new PgRecovery(server, folder, version, monitor).run(until, shipped, restore);
             run(
                     server,
                     monitor,

@@ -12,6 +12,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Lets a private server replay the WAL of a restored data folder, and stops it again. */
 final class PgRecovery {
@@ -27,12 +29,17 @@ final class PgRecovery {
                     "hot_standby=off",
                     "archive_mode=off",
                     "logging_collector=off",
+                    "lc_messages=C",
                     "max_prepared_transactions=1000");
+
+    private static final Pattern CHECKPOINT =
+            Pattern.compile("Latest checkpoint location: +([0-9A-F]{1,8})/([0-9A-F]{1,8})");
 
     private final DatabaseConnectionConfig server;
     private final Path folder;
     private final PgVersion version;
     private final JobMonitor monitor;
+    private volatile boolean endedBeforeTarget;
 
     PgRecovery(
             DatabaseConnectionConfig server, Path folder, PgVersion version, JobMonitor monitor) {
@@ -62,8 +69,49 @@ final class PgRecovery {
                         .formatted(version, server.file(), found));
     }
 
-    /** Recovers up to a moment, or else to the end of the base backup. */
-    void run(Optional<Instant> until, RestoreUndoLog restore) throws IOException {
+    /**
+     * Recovers up to a moment, or else to the end of the folder's WAL.
+     *
+     * @param shipped the folder's WAL, if it was shipped: that need not have a commit after the moment
+     */
+    void run(Optional<Instant> until, Optional<PgWalRange> shipped, RestoreUndoLog restore)
+            throws IOException {
+        try {
+            replay(until, restore);
+            if (until.isPresent()) {
+                return;
+            }
+        } catch (JobFailed e) {
+            if (shipped.isEmpty() || !endedBeforeTarget) {
+                throw e;
+            }
+            monitor.say("wal", "nothing was committed after that moment, so all of the WAL counts");
+            replay(Optional.empty(), restore);
+        }
+        if (shipped.isPresent()) {
+            requireReplayed(shipped.get());
+        }
+    }
+
+    /** A server takes a record that it cannot read for the end of the WAL. Only the last record may be incomplete. */
+    private void requireReplayed(PgWalRange wal) throws IOException {
+        String control =
+                PgProgramLocator.best(server, "pg_controldata", version)
+                        .and("-D", folder.toString())
+                        .text(monitor, "");
+        Matcher end = CHECKPOINT.matcher(control);
+        long position =
+                end.find()
+                        ? Long.parseLong(end.group(1), 16) << 32 | Long.parseLong(end.group(2), 16)
+                        : 0;
+        if (position + wal.segmentBytes() < wal.to()) {
+            monitor.warn(
+                    "The server has stopped replaying %d MB before the end of the stored WAL, so its last transactions may be missing; the lines above say why"
+                            .formatted((wal.to() - position) >> 20));
+        }
+    }
+
+    private void replay(Optional<Instant> until, RestoreUndoLog restore) throws IOException {
         String sockets = PgBaseBackupMethod.run(server, monitor, "mktemp", "--directory");
         restore.atEnd(
                 "Folder " + sockets,
@@ -77,6 +125,9 @@ final class PgRecovery {
                         "unix_socket_directories=" + sockets));
         if (version.atLeast(10)) {
             settings.add("max_logical_replication_workers=0");
+        }
+        if (version.atLeast(15)) {
+            settings.add("log_startup_progress_interval=0"); // only its first lines are read
         }
         // Without a moment, all WAL is replayed: a standby's may end before any recovery target.
         List<String> target =
@@ -99,11 +150,19 @@ final class PgRecovery {
         PgBaseBackupMethod.writer(server, signal).text(monitor, content.toString());
         PgBaseBackupMethod.run(
                 server, monitor, "rm", "--force", folder.resolve("standby.signal").toString());
+        JobMonitor listening =
+                new JobMonitor((_, who, line) -> {
+                    if (line.contains("recovery ended before configured recovery target")) {
+                        endedBeforeTarget = true;
+                    }
+                    monitor.say(who, line);
+                });
+        listening.allowSilence(monitor.silence());
         try (RunningProgram postgres =
                 serverProgram(server, version, monitor)
                         .and("-D", folder.toString())
                         .and(settings.stream().map(setting -> "--" + setting).toList())
-                        .start(monitor)) {
+                        .start(listening)) {
             while (Files.exists(signal) || !accepts(sockets)) {
                 if (!postgres.isAlive()) {
                     postgres.finish();

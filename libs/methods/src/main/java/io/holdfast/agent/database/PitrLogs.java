@@ -26,7 +26,7 @@ final class PitrLogs {
     static final String POSITION = "log-position";
 
     /** The note that says a second before which the dump had ended, and until which its logs reach. */
-    private static final String TAKEN = "taken";
+    static final String TAKEN = "taken";
 
     private static final String BEFORE = "before";
     private static final String LOGS = "logs";
@@ -45,8 +45,7 @@ final class PitrLogs {
 
     /** Ends a dump of a server that keeps logs. Without the logs it is still a good dump, so their failure is a warning. */
     static void add(DumpWriter dump, String position, Clock clock, Since since) throws IOException {
-        pause(Duration.ofSeconds(1), dump.monitor()); // people name whole seconds
-        dump.note(TAKEN, Instant.ofEpochSecond(Long.parseLong(clock.seconds())).toString());
+        noteEnd(dump, clock);
         dump.note(POSITION, position);
         Optional<StoredDump> before = dump.before();
         Optional<String> from = before.flatMap(earlier -> earlier.note(POSITION));
@@ -67,6 +66,12 @@ final class PitrLogs {
                             "The dump is complete, but no point in time between it and the previous backup can be restored: "
                                     + e.getMessage());
         }
+    }
+
+    /** Notes that the dump has ended. */
+    static void noteEnd(DumpWriter dump, Clock clock) throws IOException {
+        pause(Duration.ofSeconds(1), dump.monitor()); // people name whole seconds
+        dump.note(TAKEN, Instant.ofEpochSecond(Long.parseLong(clock.seconds())).toString());
     }
 
     /** Waits a little. */
@@ -93,11 +98,12 @@ final class PitrLogs {
 
     /** The dump to begin with for a moment, or for none. @throws JobFailed when the backup does not hold that moment */
     static StoredDump base(StoredDump stored, Optional<Instant> until) throws IOException {
+        Optional<StoredDump> ofShipped = stored.folder(PgWalShipper.BASE);
         if (until.isEmpty()) {
-            return stored;
+            return ofShipped.orElse(stored);
         }
         StoredDump before =
-                stored.folder(BEFORE)
+                (ofShipped.isPresent() ? ofShipped : stored.folder(BEFORE))
                         .orElseThrow(() ->
                                 new JobFailed(
                                         "This backup has no logs; nothing was restored. It is the first one, or"
@@ -121,7 +127,7 @@ final class PitrLogs {
         return base.folder(LOGS).orElseThrow(() -> new JobFailed("This backup lacks its logs"));
     }
 
-    private static Instant taken(StoredDump dump) throws JobFailed {
+    static Instant taken(StoredDump dump) throws JobFailed {
         try {
             return Instant.parse(dump.note(TAKEN).orElse(""));
         } catch (DateTimeParseException e) {

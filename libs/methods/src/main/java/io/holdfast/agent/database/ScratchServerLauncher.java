@@ -30,7 +30,7 @@ final class ScratchServerLauncher {
     static Loader start(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
         return switch (source.method()) {
             case "postgres" -> postgres(sandbox, source, dump);
-            case "pgbase" -> pgBase(sandbox, dump);
+            case "pgbase", "pgwal" -> pgBase(sandbox, dump);
             case "sqlite" -> sqlite(sandbox, dump);
             default -> mariaDb(sandbox, source, dump);
         };

@@ -1,0 +1,138 @@
+package io.holdfast.agent.database;
+
+import com.google.common.io.ByteStreams;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.RunningProgram;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs {@code pg_receivewal} into a temporary folder, and reads from there. It uses no slot: only stored WAL may be released. */
+final class PgWalReceiver implements AutoCloseable {
+    /** The receiver pauses while the folder has so much that is not stored. */
+    private static final long MOST_WAITING_BYTES = 1L << 30;
+
+    private static final String PARTIAL = ".partial";
+
+    private final PgClientRunner postgres;
+    private final PgWalRange wal;
+    private final JobMonitor monitor;
+    private final String application;
+    private final ScratchFolder folder;
+    private @Nullable RunningProgram session;
+    private @Nullable RunningProgram receiver;
+    private long received;
+
+    /**
+     * A server's state at one moment.
+     *
+     * @param flushed the position before which all commits until then are
+     */
+    record Moment(Instant time, long flushed) {}
+
+    /** @param wal what is stored; the receiver goes on at its end */
+    PgWalReceiver(PgClientRunner postgres, PgWalRange wal, UUID job, JobMonitor monitor)
+            throws IOException {
+        this.postgres = postgres;
+        this.wal = wal;
+        this.monitor = monitor;
+        this.application = "holdfast_wal_" + job;
+        this.received = wal.to();
+        this.folder =
+                new ScratchFolder(postgres.server(), postgres.programs("sh").getLast(), monitor);
+    }
+
+    /** Runs a statement that answers one line, in a session that stays open. */
+    String ask(String statement) throws IOException {
+        if (session == null) {
+            session = postgres.psql(postgres.maintenance()).start(monitor);
+            session.tell("SET search_path = pg_catalog;\n");
+        }
+        session.tell(statement + ";\n");
+        return session.line();
+    }
+
+    /**
+     * Asks the server where it is, and keeps the receiver running.
+     *
+     * @param stored the position up to which WAL was taken
+     */
+    Moment poll(long stored) throws IOException {
+        if (receiver != null && !receiver.isAlive()) {
+            receiver.finish();
+            throw new JobFailed("The server has closed the WAL stream");
+        }
+        if (receiver != null && received - stored > MOST_WAITING_BYTES) {
+            receiver.close();
+            receiver = null;
+        } else if (receiver == null && received == stored) {
+            receiver = start(stored);
+        }
+        folder.requireSpace();
+        String[] now =
+                ask("SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0',"
+                                + " (SELECT coalesce(max(flush_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '"
+                                + application
+                                + "')")
+                        .split("\\|", -1);
+        received = Math.max(received, Long.parseLong(now[2]));
+        return new Moment(Instant.ofEpochSecond(Long.parseLong(now[0])), Long.parseLong(now[1]));
+    }
+
+    /** The position up to which {@link #open} can read, as of the last {@link #poll}. */
+    long received() {
+        return received;
+    }
+
+    private RunningProgram start(long position) throws IOException {
+        // pg_receivewal begins with the newest partial segment of its folder.
+        postgres.programs("touch").getLast().and(file(position) + PARTIAL).text(monitor, "");
+        return postgres.client("pg_receivewal", postgres.maintenance())
+                .with("PGAPPNAME", application)
+                .and("--synchronous", "--no-loop", "--directory=" + folder.path())
+                .start(monitor);
+    }
+
+    private Path file(long position) {
+        return folder.path().resolve(wal.segment(position));
+    }
+
+    /** The bytes between two positions of one segment. */
+    InputStream open(long from, long to) throws IOException {
+        InputStream in;
+        try {
+            in = Files.newInputStream(Path.of(file(from) + PARTIAL), LinkOption.NOFOLLOW_LINKS);
+        } catch (NoSuchFileException complete) {
+            in = Files.newInputStream(file(from), LinkOption.NOFOLLOW_LINKS);
+        }
+        in.skipNBytes(from % wal.segmentBytes());
+        return ByteStreams.limit(in, to - from);
+    }
+
+    /** Removes the complete segments before the one that has a position. */
+    void removeBefore(long position) throws IOException {
+        try (Stream<Path> files = Files.list(folder.path())) {
+            for (Path file : files.toList()) {
+                String name = String.valueOf(file.getFileName());
+                if (name.matches("[0-9A-F]{24}") && name.compareTo(wal.segment(position)) < 0) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        Stream.concat(Stream.ofNullable(receiver), Stream.ofNullable(session))
+                .forEach(RunningProgram::close);
+        folder.close();
+    }
+}

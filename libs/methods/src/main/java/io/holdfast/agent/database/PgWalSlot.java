@@ -1,0 +1,71 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.util.UUID;
+
+/**
+ * The replication slot that keeps a server's WAL until it is stored. It is created only where the server limits its slots, because
+ * nothing else protects the database's disk while the agent is down.
+ *
+ * @param limitBytes the server's {@code max_slot_wal_keep_size}
+ */
+record PgWalSlot(String name, long limitBytes) {
+    private static final String SET_LIMIT =
+            "ALTER SYSTEM SET max_slot_wal_keep_size = '10GB'; SELECT pg_reload_conf();";
+
+    /** Creates the client's slot if it is missing, or if the server has given it up. */
+    static PgWalSlot ensure(PgClientRunner postgres, UUID client, JobMonitor monitor)
+            throws IOException {
+        if (!postgres.version().atLeast(13) || postgres.isStandby(monitor)) {
+            throw new JobFailed("WAL is shipped only from a primary of PostgreSQL 13 or later");
+        }
+        String name = "holdfast_wal_" + client.toString().substring(24);
+        String own = " FROM pg_replication_slots WHERE slot_name = '" + name + "'";
+        String[] said =
+                postgres.sql(
+                                monitor,
+                                "SELECT setting, pg_has_role('pg_read_all_stats', 'usage'), (SELECT count(*)"
+                                        + own
+                                        + " AND restart_lsn IS NOT NULL AND wal_status <> 'lost')"
+                                        + " FROM pg_settings WHERE name = 'max_slot_wal_keep_size'")
+                        .split("\\|", -1);
+        long megabytes = Long.parseLong(said[0]);
+        boolean exists = said[2].equals("1");
+        if (!said[1].equals("t")) {
+            throw new JobFailed(
+                    "The database account cannot see how much WAL has arrived. Grant it pg_read_all_stats");
+        }
+        if (megabytes < 0) {
+            String why =
+                    "The server does not limit its replication slots, so one could fill its disk. Set a limit that the disk can spare: "
+                            + SET_LIMIT;
+            if (!exists) {
+                throw new JobFailed(why);
+            }
+            monitor.warn(why); // to stop would let the slot grow
+        }
+        if (!exists) {
+            postgres.sql(
+                    monitor,
+                    "SELECT pg_drop_replication_slot(slot_name)"
+                            + own
+                            + "; SELECT pg_create_physical_replication_slot('"
+                            + name
+                            + "', true)");
+            monitor.say(
+                    "wal",
+                    "the new slot %s keeps up to %d MB of WAL on the database's disk until it is stored"
+                            .formatted(name, megabytes));
+        }
+        return new PgWalSlot(name, megabytes < 0 ? Long.MAX_VALUE : megabytes << 20);
+    }
+
+    /** The statement that lets the server remove its WAL before a position. It answers one line. */
+    String release(long position) {
+        return ("SELECT count(pg_replication_slot_advance(slot_name, lsn)) FROM pg_replication_slots, CAST('%X/%X' AS pg_lsn) lsn"
+                        + " WHERE slot_name = '%s' AND restart_lsn < lsn")
+                .formatted(position >>> 32, position & 0xffffffffL, name);
+    }
+}
