@@ -74,11 +74,12 @@
     <header><h2 id="facts">Set up</h2>@if(visit.rights().may(Permission.CLIENTS, model.resource()))<a href="${PageLinks.to("/do/client/set", "0", name, "back", here)}">Edit</a>@endif</header>
     <dl class="kv">
       <dt>Data</dt><dd>${String.join(", ", setUp.sources())}@if(client.sizeBytes() > 0), ${Sizes.of(client.sizeBytes())}@endif</dd>
-      <dt>Agent</dt><dd>${setUp.address().toString()}</dd>
-      <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse("no stand-in: DR backs up the client itself if it answers and its group allows that")}@if(io.holdfast.node.console.setup.StandInPage.isOffered(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
+      <dt>Agent</dt><dd>@if(setUp.roaming())${plan.connected() == null ? "roaming" : plan.roamingWords()}; reported after ${io.holdfast.standard.TimeSpan.of(setUp.awayLimit())} without a backup@else${setUp.address().toString()}@endif</dd>
+      <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse(setUp.roaming() ? "it dials DR, too" : "no stand-in: DR backs up the client itself if it answers and its group allows that")}@if(io.holdfast.node.console.setup.StandInPage.isOffered(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>
       <dt>Next</dt><dd>@if(plan.nextBackup() == null)none: ${plan.idle()}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
       @if(plan.rpo() != null)<dt>RPO</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.span(plan.rpo().seconds())} now</dd>@endif
+      @for(var wal : plan.shippedWal())<dt>WAL</dt><dd class="${wal.problem() == null ? "" : "bad"}">${wal.source()}: ${wal.words()}</dd>@endfor
       @if(plan.rto() != null)<dt>Restore within</dt><dd>${plan.rto().target()}</dd>@endif
       @if(plan.quota() != null)<dt>Quota</dt><dd>${plan.quota().words()} used, since @template.kit.time(visit, plan.quota().since())</dd>@endif
       <dt>Catalog</dt><dd>${setUp.catalog().orElse("the default one")}</dd>

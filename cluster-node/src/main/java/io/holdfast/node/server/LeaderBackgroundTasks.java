@@ -101,6 +101,7 @@ public final class LeaderBackgroundTasks
     private Runnable successors = () -> {};
     private Supplier<Runnable> history = () -> () -> {};
     private Supplier<Runnable> groups = () -> () -> {};
+    private Supplier<Runnable> wal = () -> () -> {};
     private Runnable indexing = () -> {};
     private Runnable removal = () -> {};
     private @Nullable Epoch allowed;
@@ -184,6 +185,11 @@ public final class LeaderBackgroundTasks
     /** Sets the factory of group restorers, one per leadership. Call before starting. */
     void restoresGroups(Supplier<Runnable> rounds) {
         groups = rounds;
+    }
+
+    /** Sets the factory of the rounds that keep WAL flowing, one per leadership. Call before starting. */
+    void shipsWal(Supplier<Runnable> rounds) {
+        wal = rounds;
     }
 
     /** Sets the task that has agents index new backups. Call before starting. */
@@ -336,6 +342,7 @@ public final class LeaderBackgroundTasks
         loop("pools", Duration.ofSeconds(1), Duration.ofSeconds(5), pools.get());
         loop("successors", SLOW, this::takeUp);
         loop("group-restores", SLOW, Duration.ofSeconds(5), groups.get());
+        loop("wal", SLOW, wal.get());
         loop("history", Duration.ofSeconds(2), history.get());
     }
 

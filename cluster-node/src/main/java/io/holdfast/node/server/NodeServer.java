@@ -41,6 +41,7 @@ import io.holdfast.node.service.AccountService;
 import io.holdfast.node.service.AgentLivenessMonitor;
 import io.holdfast.node.service.AlertService;
 import io.holdfast.node.service.CertificateManager;
+import io.holdfast.node.service.DialInListener;
 import io.holdfast.node.service.DrStatusService;
 import io.holdfast.node.service.FileSearchService;
 import io.holdfast.node.service.GroupRestoreService;
@@ -53,6 +54,7 @@ import io.holdfast.node.service.OwnerHealthCollector;
 import io.holdfast.node.service.PieceListService;
 import io.holdfast.node.service.SearchIndexScheduler;
 import io.holdfast.node.service.StatusService;
+import io.holdfast.node.service.WalShipping;
 import io.holdfast.node.service.WriteAckLogAdapter;
 import io.holdfast.node.signin.PortalSignInService;
 import io.holdfast.node.signin.SessionManager;
@@ -77,7 +79,6 @@ import io.holdfast.node.stores.DiskSpaceMonitor;
 import io.holdfast.node.stores.PoolReconciler;
 import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.node.stores.StoreReplicationService;
-import io.holdfast.node.view.ClusterEventLogger;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.node.view.MethodHealthChecks;
 import io.holdfast.replication.raft.PromotionEligibilityTracker;
@@ -424,6 +425,8 @@ final class NodeServer implements AutoCloseable {
                         audit,
                         new NodeAuditPeers(config.node(), log, controller, watch, nodes),
                         clock);
+        DialInListener roaming = own(new DialInListener(config, tls, log::state, alarms));
+        WalShipping wal = new WalShipping(log, peers, jobs, journal, clock);
         AgentLivenessMonitor agents = own(AgentLivenessMonitor.start(site, log::state, clock));
         WebConsoleLauncher console = new WebConsoleLauncher(config);
         NodeMethodPeers around = new NodeMethodPeers(config, mbrFile, watch, controller, nodes);
@@ -449,6 +452,8 @@ final class NodeServer implements AutoCloseable {
                                                         log.state(), clock.instant()),
                                                 sync.facts(),
                                                 agents.facts(),
+                                                roaming.facts(),
+                                                wal.facts(),
                                                 console.facts(),
                                                 MethodHealthChecks.facts(methods.failures()),
                                                 storage.facts())
@@ -498,6 +503,7 @@ final class NodeServer implements AutoCloseable {
                         clock,
                         new SecureRandom());
         rehearsalsRef.set(rehearsals);
+        rehearsals.reachesAgentsBy(roaming);
         CertificateManager certificates =
                 own(
                         files.certificates(
@@ -531,6 +537,9 @@ final class NodeServer implements AutoCloseable {
                         clock,
                         new SecureRandom());
         scheduler.startsWith(api::startScheduled);
+        scheduler.reaches(roaming::isConnected);
+        api.describesClientsBy(client -> wal.described(roaming.described(client)));
+        services.shipsWal(() -> wal.rounds(controller::serves, controller.tempo()::stir));
         scheduler.heeds(jobs::isAtWork, pump::silent);
         scheduler.admitsBy(jobs::capacityOf, jobs::isReading);
         status.countsWaits(() -> Stream.concat(scheduler.waits(), jobs.waits()));
@@ -615,6 +624,7 @@ final class NodeServer implements AutoCloseable {
         if (site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE))) {
             own(RestServer.start(config, tls, gated, alarms, audit, PortalSessionResolver.NONE));
         } else {
+            roaming.start(controller.tempo());
             SessionManager open = own(new SessionManager(config, tls, people, clock));
             PortalSessionResolver portals =
                     new PortalSignInService(
@@ -625,7 +635,8 @@ final class NodeServer implements AutoCloseable {
                             config,
                             tls,
                             new AuditedJoinHandler(
-                                    JoinAdmissionService.of(config, tls, api, alarms, clock),
+                                    JoinAdmissionService.of(
+                                            config, tls, api, roaming::isConnected, alarms, clock),
                                     audit,
                                     log::state)));
             own(console)

@@ -177,7 +177,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     private Optional<Endpoint> watched(StateQueries lookup, UUID id) {
         ClusterState state = lookup.state();
         return lookup.client(id)
-                .filter(client -> state.epoch().site() == site)
+                .filter(client -> state.epoch().site() == site && !client.view().roaming())
                 .filter(_ -> !state.revokedSince().test(id, state.backedMicros(id).orElse(0L)))
                 .filter(client -> lookup.unbacked(client, site).isEmpty())
                 .filter(client ->

@@ -338,7 +338,7 @@ public final class CertificateManager implements AutoCloseable {
                 false);
     }
 
-    /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device or a survivor. */
+    /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device, a roaming client or a survivor. */
     private Site keySite(Resource client) {
         StateQueries lookup = StateQueries.in(record.get());
         return config.site() == Site.DR
@@ -368,7 +368,7 @@ public final class CertificateManager implements AutoCloseable {
             if (!reply.getRevocationsDigest().equals(told)) {
                 more.addAllRevocations(revocations.texts());
             }
-            if (isDue(CertificateChainParser.read(reply.getChainList()))) {
+            if (isDue(view, CertificateChainParser.read(reply.getChainList()))) {
                 for (X509Certificate c :
                         issuer.orElseThrow().issue(client, keySite(client), revocations)) {
                     more.addChain(ByteString.copyFrom(c.getEncoded()));
@@ -410,8 +410,8 @@ public final class CertificateManager implements AutoCloseable {
         }
     }
 
-    /** Whether an agent's certificate is to be renewed: two thirds of its life are over, or it is not good. */
-    private boolean isDue(List<X509Certificate> chain) {
+    /** Whether an agent's certificate is to be renewed. A roaming one's is early: it cannot dial in with one that has ended. */
+    private boolean isDue(ClientResource client, List<X509Certificate> chain) {
         if (chain.isEmpty()) {
             return true;
         }
@@ -420,13 +420,13 @@ public final class CertificateManager implements AutoCloseable {
         } catch (CertificateException e) {
             return true;
         }
-        return endsWithin(3, Validity.of(chain.getFirst()));
+        return endsWithin(client.roaming() ? 8.0 / 9 : 1.0 / 3, Validity.of(chain.getFirst()));
     }
 
     /** Whether so small a part of an agent's life is left. It begins with its key, and tells nothing of that. */
-    private boolean endsWithin(int part, Validity agent) {
-        Duration left = config.certificates().life().dividedBy(part);
-        return clock.instant().plus(left).isAfter(agent.until());
+    private boolean endsWithin(double part, Validity agent) {
+        long leftMillis = (long) (config.certificates().life().toMillis() * part);
+        return clock.instant().plusMillis(leftMillis).isAfter(agent.until());
     }
 
     // ---------------------------------------------------------------- asked from outside
@@ -632,7 +632,7 @@ public final class CertificateManager implements AutoCloseable {
                 config.node(),
                 moment(life.until()),
                 // Renewed when a third is left: something stands in the way.
-                endsWithin(4, life),
+                endsWithin(0.25, life),
                 last.problem(),
                 null);
     }

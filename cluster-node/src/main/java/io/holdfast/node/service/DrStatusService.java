@@ -10,7 +10,6 @@ import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.SiteSwitchViews;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.ReplicationStatus;

@@ -29,6 +29,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -301,6 +302,7 @@ public final class FileSearchService implements FindApi {
         return asked.found().stream()
                 .map(CatalogPiece::row)
                 .filter(row -> !ApiViewFactory.isGone(lookup.state(), row.record()))
+                .filter(row -> !WalSource.isOf(row.record()))
                 .sorted(
                         Comparator.comparingLong(
                                         (CatalogRow row) -> row.record().backupTimeMicros())

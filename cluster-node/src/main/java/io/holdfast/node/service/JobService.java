@@ -10,7 +10,6 @@ import io.holdfast.node.jobs.ExpiryLockPlanner;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.OutputIdentifierCheck;
 import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -209,6 +208,9 @@ final class JobService {
     void open(StateCommand.JobOpened opened) {
         log.submit(opened, opened.job().id());
         jobs.follow(opened.job().id());
+        if (lookup.get().client(opened.client()).filter(c -> c.view().roaming()).isPresent()) {
+            jobs.failFast(opened.job().id());
+        }
     }
 
     /** Opens a restore. */

@@ -16,6 +16,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.join.JoinRequest;
@@ -36,8 +37,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Admits those who join with an invitation (ADR 12). Only the active site's leader decides; nothing is forwarded, since the client
@@ -72,6 +76,7 @@ public final class JoinAdmissionService implements JoinHandler {
     private final Function<CertificateApi.AgentToCertify, String> certifier;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
+    private Predicate<UUID> isConnected = _ -> true;
     private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
 
     JoinAdmissionService(
@@ -94,15 +99,19 @@ public final class JoinAdmissionService implements JoinHandler {
             NodeConfig config,
             TlsMaterial tls,
             NodeApiService node,
+            Predicate<UUID> isConnected,
             SecurityAlarmSink alarms,
             InstantSource clock) {
-        return new JoinAdmissionService(
-                new Self(config.node(), config.site(), config.identity()),
-                tls,
-                node.serving().book(),
-                node::certifyAgent,
-                alarms,
-                clock);
+        JoinAdmissionService service =
+                new JoinAdmissionService(
+                        new Self(config.node(), config.site(), config.identity()),
+                        tls,
+                        node.serving().book(),
+                        node::certifyAgent,
+                        alarms,
+                        clock);
+        service.isConnected = isConnected;
+        return service;
     }
 
     private Optional<VersionedResource> stored(UUID id) {
@@ -281,6 +290,9 @@ public final class JoinAdmissionService implements JoinHandler {
         }
         ClientResource client = ClientResource.of(client(invitation).resource());
         boolean standIn = self.site() == Site.DR;
+        if (client.roaming() && !standIn) {
+            return unconnected(client(invitation).resource().id());
+        }
         Endpoint address = standIn ? client.drAddress().orElse(client.address()) : client.address();
         try (Socket socket = new Socket()) {
             socket.connect(
@@ -303,6 +315,26 @@ public final class JoinAdmissionService implements JoinHandler {
                                                     ? " --dr-address HOST:PORT"
                                                     : " --address HOST:PORT"));
         }
+    }
+
+    private Optional<String> unconnected(UUID roaming) {
+        long began = System.nanoTime();
+        while (!isConnected.test(roaming)) {
+            if (System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(2 * DIAL_MILLIS)) {
+                Endpoint rest =
+                        book.state()
+                                .mbr()
+                                .flatMap(mbr -> mbr.node(self.node()))
+                                .orElseThrow()
+                                .rest();
+                return Optional.of(
+                        "It has not connected to "
+                                + NodeAddress.dialIn(rest)
+                                + " yet, so there will be no backup. Open that port; the agent's log says more");
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        }
+        return Optional.empty();
     }
 
     private static ApiException refused(String why) {

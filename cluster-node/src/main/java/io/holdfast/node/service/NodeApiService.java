@@ -71,6 +71,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -209,6 +210,11 @@ public final class NodeApiService implements CoreApi {
     @Override
     public List<ResourceView> resources(@Nullable String type) {
         return router.read(leader -> leader.resources(type), () -> resources.resources(type));
+    }
+
+    /** Sets what adds to a client's view that which only the leader's memory has. */
+    public void describesClientsBy(UnaryOperator<ClientView> described) {
+        resources.describesClientsBy(described);
     }
 
     @Override

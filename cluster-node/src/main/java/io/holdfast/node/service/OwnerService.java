@@ -90,7 +90,7 @@ public final class OwnerService implements OwnerApi {
         Map<UUID, List<JobRecord>> jobs =
                 visible.stream()
                         .flatMap(id -> state.jobsOf(id).stream())
-                        .filter(job -> !JobPlanner.isDryRun(job.job()))
+                        .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLog())
                         .collect(Collectors.groupingBy(ClientOwnership::sourceOf));
         return record.only(visible).clients().stream()
                 .sorted(Comparator.comparing(client -> client.view().name()))

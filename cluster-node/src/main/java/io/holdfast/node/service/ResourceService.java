@@ -13,6 +13,7 @@ import io.holdfast.node.init.DomainKeyRules;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.retention.GcCoordinator;
 import io.holdfast.node.state.PoolQueries;
@@ -60,6 +61,7 @@ final class ResourceService {
     private final Predicate<Resource> hasPieces;
     private final Predicate<DomainKeyResource> isSigned;
     private final InstantSource clock;
+    private volatile UnaryOperator<ClientView> live = UnaryOperator.identity();
 
     /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
     ResourceService(
@@ -99,7 +101,14 @@ final class ResourceService {
     }
 
     List<ClientView> clients() {
-        return BackupFreshness.clients(StateQueries.in(log.state()), clock.instant());
+        return BackupFreshness.clients(StateQueries.in(log.state()), clock.instant()).stream()
+                .map(live)
+                .toList();
+    }
+
+    /** Sets what adds to a client's view that which the cluster state does not have. */
+    void describesClientsBy(UnaryOperator<ClientView> described) {
+        live = described;
     }
 
     ResourceView put(ResourceView view) {
@@ -272,7 +281,8 @@ final class ResourceService {
             DatabaseSourceCheck.require(
                     resource.name(),
                     client.sources(),
-                    before.map(ClientResource::sources).orElse(List.of()));
+                    before.map(ClientResource::sources).orElse(List.of()),
+                    MethodPushService.packaged(state));
         }
     }
 

@@ -82,13 +82,16 @@ public final class SearchIndexScheduler implements Runnable {
         Map<UUID, Long> due = new HashMap<>();
         for (JobRecord job : now.jobs()) {
             if (job.row().isPresent()
+                    && !job.isLog()
                     && job.epoch().equals(now.epoch())
                     && job.endedMicros() <= quietSince
                     && job.endedMicros() > told.getOrDefault(job.client(), firstMicros)) {
                 due.merge(job.client(), job.endedMicros(), Math::max);
             }
         }
-        now.openJobs().forEach(job -> due.remove(job.client()));
+        now.openJobs().stream()
+                .filter(job -> !job.isLog())
+                .forEach(job -> due.remove(job.client()));
         return due;
     }
 }

@@ -62,7 +62,11 @@ final class PendingAlerts {
         this.state = snapshot.state();
         this.lasted = lasted;
         this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
-        this.running = state.openJobs().stream().map(JobRecord::client).collect(Collectors.toSet());
+        this.running =
+                state.openJobs().stream()
+                        .filter(job -> !job.isLog())
+                        .map(JobRecord::client)
+                        .collect(Collectors.toSet());
         StateQueries record = StateQueries.in(state);
         for (StateQueries.Client client : record.clients()) {
             clients.put(AlertLine.harmless(AlertLine.CLIENT + client.view().name()), client);

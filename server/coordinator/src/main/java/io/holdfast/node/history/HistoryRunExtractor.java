@@ -90,7 +90,7 @@ final class HistoryRunExtractor {
         Instant from = known.isAfter(after) ? known : after;
         Map<String, List<Instant>> starts = new HashMap<>();
         return record.clients().stream()
-                .filter(client -> !client.view().retired())
+                .filter(client -> !client.view().retired() && !client.view().roaming())
                 .flatMap(client ->
                         missed(
                                 record,

@@ -191,6 +191,7 @@ public final class JobQueries {
     /** A job that has outgrown its yardstick has none. */
     private Optional<Double> part(JobRecord job, JobView.Progress heard) {
         return yardstick(job)
+                .filter(_ -> !job.isLog())
                 .map(JobRecord::totals)
                 // Of a few files, one may take all the time.
                 .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)

@@ -119,7 +119,7 @@ public final class BackupStartTimes {
                         turn(
                                 plan.schedule(),
                                 client.id(),
-                                client.view().critical(),
+                                client.view().critical() || client.view().roaming(),
                                 owed(client).orElse(plan.next())))
                 .map(turn -> turn.isBefore(now) ? now : turn);
     }

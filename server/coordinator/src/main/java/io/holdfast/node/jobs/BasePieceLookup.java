@@ -10,6 +10,7 @@ import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.List;
 import java.util.UUID;
@@ -38,7 +39,9 @@ final class BasePieceLookup {
             List<ChunkId> headers =
                     new MergedCatalogReader(peers, lookup, state.epoch().site())
                             .known(CatalogFilter.all().ofClient(client), MOST).rows().stream()
-                                    .filter(row -> state.expiry(row.piece()).isEmpty())
+                                    .filter(row ->
+                                            state.expiry(row.piece()).isEmpty()
+                                                    && !WalSource.isOf(row.record()))
                                     .map(CatalogRow::header)
                                     .toList();
             return ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(headers)));

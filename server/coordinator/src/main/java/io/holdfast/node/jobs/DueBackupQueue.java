@@ -84,7 +84,7 @@ final class DueBackupQueue {
         }
     }
 
-    /** All that an RPO asks for now. */
+    /** All that are due now whatever the window: for an RPO, or because a roaming client is connected. */
     void forRpo(List<DueBackup> turns) {
         forRpo.clear();
         turns.forEach(turn -> forRpo.put(turn.client(), turn));

@@ -28,6 +28,7 @@ import io.holdfast.standard.Job;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
+import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.PoolResponses;
 import io.holdfast.storage.client.StoredPiece;
 import io.holdfast.transport.wire.RemoteException;
@@ -355,8 +356,10 @@ final class JobFinalizer {
             Map<String, String> more = new TreeMap<>();
             more.put("root", piece.header().root().toString());
             more.put("files", Long.toString(outcome.getFilesTotal()));
-            Optional.ofNullable(piece.header().record().optional().get(TagRule.FIELD))
-                    .ifPresent(tag -> more.put(TagRule.FIELD, tag));
+            for (String field : List.of(TagRule.FIELD, WalSource.COVERS)) {
+                Optional.ofNullable(piece.header().record().optional().get(field))
+                        .ifPresent(value -> more.put(field, value));
+            }
             more.put("warnings", Long.toString(outcome.getWarnings()));
             more.put(CatalogRecord.STORED, Long.toString(outcome.getTotals().getBytesStored()));
             SuspectBackupMarker.changesOf(outcome)
@@ -433,7 +436,38 @@ final class JobFinalizer {
                         .filter(job -> job.state() == JobState.OPEN)
                         .flatMap(this::endTicket);
         log.submitWhileLeading(
-                kept(sent.map(bytes -> counted(ended, bytes)).orElse(ended)), operation);
+                kept(interrupted(sent.map(bytes -> counted(ended, bytes)).orElse(ended))),
+                operation);
+    }
+
+    /** A roaming client that goes away has not failed. A job of logs has no successor: the next one starts by itself. */
+    private StateCommand.JobEnded interrupted(StateCommand.JobEnded ended) {
+        Optional<JobRecord> job = log.state().job(ended.job());
+        String message;
+        if (ended.state() == JobState.CHECKPOINTED && job.filter(JobRecord::isLog).isPresent()) {
+            message = "Stopped for a switchover";
+        } else if (ended.state() == JobState.FAILED
+                && RoamingBackups.wentAway(ended.message())
+                && job.filter(JobRecord::isLiveBackup)
+                        .flatMap(j -> StateQueries.in(log.state()).client(j.client()))
+                        .filter(client -> client.view().roaming())
+                        .isPresent()) {
+            message =
+                    RoamingBackups.INTERRUPTED
+                            + ": the client is away, and is backed up when it is connected again. ("
+                            + ended.message().replaceFirst("[.;] (Start|Check|Data|run) .*", "")
+                            + ")";
+        } else {
+            return ended;
+        }
+        return new StateCommand.JobEnded(
+                ended.job(),
+                JobState.CANCELLED,
+                ended.row(),
+                ended.pieceHeader(),
+                ended.totals(),
+                message,
+                ended.stored());
     }
 
     /**

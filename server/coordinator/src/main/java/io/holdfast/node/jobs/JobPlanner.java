@@ -305,7 +305,7 @@ public final class JobPlanner {
     }
 
     /** The logical identifier under which a piece is catalogued. */
-    static Identifier location(Job job) {
+    public static Identifier location(Job job) {
         return job.pairs().getFirst().output();
     }
 
@@ -330,7 +330,8 @@ public final class JobPlanner {
         }
         ExpiryLockPlanner.lockOf(job.job())
                 .or(() -> Optional.of(policy.lock()))
-                .filter(Duration::isPositive)
+                // A lock would also keep each checkpoint of WAL.
+                .filter(lock -> lock.isPositive() && !job.isLog())
                 .ifPresent(
                         lock -> optional.put(PolicyResource.LOCK, Retention.of(lock).toString()));
         List<String> parts = parts(pair.input());
@@ -412,8 +413,10 @@ public final class JobPlanner {
                                                 .toList())
                                 .setExcludeCaches(rules.excludeCaches())
                                 .setExcludeLarger(rules.excludeLarger().orElse(0L))
-                                .setRunBefore(rules.runBefore().orElse(""))
-                                .setRunAfter(rules.runAfter().orElse(""))
+                                .setShipWal(clientOf(lookup, job).view().shipWal())
+                                .setRunBefore(
+                                        rules.runBefore().filter(_ -> !job.isLog()).orElse(""))
+                                .setRunAfter(rules.runAfter().filter(_ -> !job.isLog()).orElse(""))
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
                                 .setBytesPerSecond(rules.bandwidth().orElse(0L))
                                 .addAllNamed(NamedSourcePlanner.ordered(lookup, pair.input()))
@@ -590,7 +593,10 @@ public final class JobPlanner {
     static TicketBody.Builder backupTicket(StateQueries lookup, JobRecord job) {
         Client client = clientOf(lookup, job);
         CatalogRecord row = row(lookup, job, 0, Map.of());
-        List<JobRecord> before = known(lookup.state(), job).toList();
+        List<JobRecord> before =
+                job.isLog()
+                        ? NamedSourcePlanner.earlier(lookup.state(), job, row)
+                        : known(lookup.state(), job).toList();
         // Of one that failed, nobody but the agent has seen a number.
         long newest =
                 before.stream()
@@ -617,7 +623,8 @@ public final class JobPlanner {
     static Stream<JobRecord> known(ClusterState state, JobRecord backup) {
         return state.jobsOf(backup.client()).stream()
                 .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
-                .limit(KNOWN_PIECES);
+                .filter(j -> backup.isLog() || !j.isLog())
+                .limit(backup.isLog() ? Long.MAX_VALUE : KNOWN_PIECES);
     }
 
     /** What an agent may do with the storage that it reads one piece from. */

@@ -209,7 +209,7 @@ public final class JobRunner implements AutoCloseable {
                 });
     }
 
-    /** Fails a followed job within seconds if nothing listens at its agent's address: somebody waits, and that agent has never worked. */
+    /** Fails a followed job within seconds if nothing listens at its agent's address: that agent has never worked, or roams. */
     public void failFast(UUID job) {
         Follower follower = running.get(job);
         if (follower != null) {
@@ -339,7 +339,9 @@ public final class JobRunner implements AutoCloseable {
         try (JobSlots.Claim part = slots.new Claim(backup, waits, follower.preparing);
                 JobSlots.Claim slot = slots.new Claim(backup, waits, follower.preparing)) {
             if (job.isPresent()) {
-                part.ofClient(job.get().client());
+                if (!job.get().isLog()) {
+                    part.ofClient(job.get().client());
+                }
                 goesOn(id, follower);
                 run(id, follower, slot);
             }

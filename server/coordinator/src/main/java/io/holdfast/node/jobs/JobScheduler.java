@@ -13,6 +13,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +22,7 @@ import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,6 +75,7 @@ public final class JobScheduler {
     private final DueBackupQueue waiting = new DueBackupQueue();
     private Predicate<UUID> isAtWork = _ -> true;
     private Predicate<UUID> isReading = _ -> true;
+    private Predicate<UUID> isConnected = _ -> false;
     private Supplier<Set<Endpoint>> silentCatalogs = Set::of;
     private Function<Endpoint, StorageCapacity> capacities = _ -> StorageCapacity.UNKNOWN;
 
@@ -101,6 +104,11 @@ public final class JobScheduler {
     public void admitsBy(Function<Endpoint, StorageCapacity> ofStorages, Predicate<UUID> reading) {
         isReading = reading;
         capacities = ofStorages;
+    }
+
+    /** Sets the check whether a roaming client can be reached. */
+    public void reaches(Predicate<UUID> connected) {
+        isConnected = connected;
     }
 
     /** One reason for each due backup that has no job yet. Does not block. */
@@ -153,7 +161,7 @@ public final class JobScheduler {
                     .forEach(client ->
                             turns.owed(client)
                                     .ifPresent(opened -> queue(lookup, turns, client, opened)));
-            waiting.forRpo(forRpo(lookup, now));
+            waiting.forRpo(outsideWindows(lookup, turns, now));
         }
         waiting.take(lookup, turns, now, isAtWork, isReading, silentCatalogs.get(), capacities)
                 .forEach(turn -> fire(lookup, turn));
@@ -163,8 +171,31 @@ public final class JobScheduler {
         return lookup.clients().stream().filter(client -> isBacked(lookup, client));
     }
 
+    /** Whether it waits in the queue for its schedule. A roaming client is due only while it is connected. */
     private static boolean isBacked(StateQueries lookup, Client client) {
-        return lookup.unbacked(client, lookup.state().epoch().site()).isEmpty();
+        return lookup.unbacked(client, lookup.state().epoch().site()).isEmpty()
+                && !roams(lookup, client);
+    }
+
+    /** At DR, a roaming client's stand-in is dialled like any other. */
+    private static boolean roams(StateQueries lookup, Client client) {
+        return client.view().roaming()
+                && (client.view().isAtNeitherSite() || lookup.state().epoch().site() != Site.DR);
+    }
+
+    private List<DueBackup> outsideWindows(
+            StateQueries lookup, BackupStartTimes turns, Instant now) {
+        List<DueBackup> due = forRpo(lookup, now);
+        Set<UUID> away = new HashSet<>();
+        for (Client client : lookup.clients()) {
+            if (roams(lookup, client) && !isConnected.test(client.id())) {
+                away.add(client.id());
+            } else if (roams(lookup, client) && !client.view().retired()) {
+                RoamingBackups.due(lookup, turns, client, now).ifPresent(due::add);
+            }
+        }
+        due.removeIf(turn -> away.contains(turn.client()));
+        return due;
     }
 
     /** Lets a client wait for its turn at one start of its schedule. */
@@ -221,7 +252,7 @@ public final class JobScheduler {
     }
 
     /** Whether a change of epoch has ended a backup, or has left its piece at the other site; and no good one has followed. */
-    private static boolean isLost(ClusterState state, JobRecord job) {
+    static boolean isLost(ClusterState state, JobRecord job) {
         boolean interrupted =
                 job.state() == JobState.CANCELLED
                         && state.epochs().stream()

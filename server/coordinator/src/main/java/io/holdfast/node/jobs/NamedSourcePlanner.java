@@ -13,6 +13,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.List;
 import java.util.Optional;
@@ -137,7 +138,10 @@ final class NamedSourcePlanner {
                 .filter(to ->
                         !to.isTree()
                                 && !to.method().equals(DISK)
-                                && !to.method().equals(Source.of(input).orElseThrow().method()))
+                                && !to.method()
+                                        .equals(
+                                                restoredBy(
+                                                        Source.of(input).orElseThrow().method())))
                 .isPresent();
     }
 
@@ -162,8 +166,12 @@ final class NamedSourcePlanner {
                 .toList();
     }
 
+    private static String restoredBy(String method) {
+        return method.equals(WalSource.METHOD) ? WalSource.BASE_METHOD : method;
+    }
+
     private static boolean readsDumpsOf(String method, String other) {
-        return method.equals(other)
+        return method.equals(restoredBy(other))
                 || MYSQL.contains(method) && MYSQL.contains(other)
                 || method.equals(DISK) && other.equals("libvirt");
     }
@@ -186,7 +194,7 @@ final class NamedSourcePlanner {
                             .formatted(source.orElse(path), row.piece(), target),
                     source.map(_ ->
                                     "Name a target that begins with "
-                                            + method
+                                            + restoredBy(method)
                                             + "://, or a folder for its files")
                             .or(() ->
                                     namedIn(row)
@@ -221,7 +229,8 @@ final class NamedSourcePlanner {
         if (Source.several(input).size() > named.size()) {
             return "mixed/" + level;
         }
-        return (methods.size() == 1 ? methods.getFirst() : "mixed") + "/full";
+        return (methods.size() == 1 ? methods.getFirst() : "mixed")
+                + (level.equals(WalSource.LEVEL) ? "/" + level : "/full");
     }
 
     /** The paths to which a backup of files keeps; none where it reads all of its location. */
@@ -254,26 +263,32 @@ final class NamedSourcePlanner {
      * revocation, and none of the other site's machine: a malicious dump would live on in an honest piece.
      */
     static ByteString before(ClusterState state, JobRecord backup, CatalogRecord planned) {
-        Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
-        BiPredicate<UUID, Long> revoked = state.revokedSince();
         return WireCodec.bytes(
-                Source.allOf(backup.job().pairs().getFirst().input()).stream()
-                        .map(Source::toString)
-                        .flatMap(source ->
-                                JobPlanner.known(state, backup)
-                                        .filter(job ->
-                                                !revoked.test(job.client(), job.openedMicros()))
-                                        .filter(job ->
-                                                job.row()
-                                                        .filter(r -> isMadeAt(r, machine))
-                                                        .isPresent())
-                                        .filter(job ->
-                                                job.row().filter(r -> has(r, source)).isPresent())
-                                        .limit(1))
-                        .distinct()
-                        .sorted((a, b) -> Long.compare(b.openedMicros(), a.openedMicros()))
+                earlier(state, backup, planned).stream()
                         .map(job -> job.pieceHeader().orElseThrow())
                         .toList());
+    }
+
+    /** Their jobs. WAL also builds on its server's base backup. */
+    static List<JobRecord> earlier(ClusterState state, JobRecord backup, CatalogRecord planned) {
+        Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
+        BiPredicate<UUID, Long> revoked = state.revokedSince();
+        return Source.allOf(backup.job().pairs().getFirst().input()).stream()
+                .map(Source::toString)
+                .flatMap(source ->
+                        WalSource.isWal(source)
+                                ? Stream.of(source, WalSource.baseOf(source))
+                                : Stream.of(source))
+                .flatMap(source ->
+                        JobPlanner.known(state, backup)
+                                .filter(job -> !revoked.test(job.client(), job.openedMicros()))
+                                .filter(job ->
+                                        job.row().filter(r -> isMadeAt(r, machine)).isPresent())
+                                .filter(job -> job.row().filter(r -> has(r, source)).isPresent())
+                                .limit(1))
+                .distinct()
+                .sorted((a, b) -> Long.compare(b.openedMicros(), a.openedMicros()))
+                .toList();
     }
 
     private static boolean has(CatalogRecord row, String source) {

@@ -34,6 +34,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -237,6 +238,10 @@ final class RehearsalRun {
             own.add(client.id());
             asked.put(client.id(), client.view().address());
         }
+        // No sample is restored on a laptop.
+        lookup.clients().stream()
+                .filter(client -> client.view().roaming() && client.view().isAtNeitherSite())
+                .forEach(client -> own.add(client.id()));
         HelloRequest hello = HelloRequest.newBuilder().setContext(context).build();
         try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
             asked.forEach((client, at) ->
@@ -288,10 +293,15 @@ final class RehearsalRun {
                             .findFirst()
                             .orElse("");
             boolean reached = reachable.contains(client.id());
+            boolean roams = client.view().roaming() && client.view().isAtNeitherSite();
             String reason =
-                    reached
-                            ? "if lost with its site. Its own agent answers DR, so it goes on if it survives"
-                            : suspended.orElse(refused);
+                    roams && refused.isEmpty()
+                            ? reached
+                                    ? "roams, and is connected to DR"
+                                    : "roams, and is away or cannot reach DR"
+                            : reached
+                                    ? "if lost with its site. Its own agent answers DR, so it goes on if it survives"
+                                    : suspended.orElse(refused);
             String fate =
                     suspended.isPresent() ? "SUSPENDED" : refused.isEmpty() ? "GOES_ON" : "REFUSED";
             Endpoint at = answering.get(client.id());
@@ -303,7 +313,7 @@ final class RehearsalRun {
                                 + reason);
             } else if (fate.equals("REFUSED")) {
                 gap("Client " + client.view().name() + " would not continue: " + reason);
-            } else if (fate.equals("GOES_ON") && at == null) {
+            } else if (fate.equals("GOES_ON") && at == null && !roams) {
                 gap(
                         "The agent of client "
                                 + client.view().name()
@@ -398,7 +408,9 @@ final class RehearsalRun {
                                         .reversed())
                         .toList();
         Map<UUID, CatalogRow> first = new java.util.LinkedHashMap<>();
-        newest.forEach(r -> first.putIfAbsent(r.record().client(), r));
+        newest.stream()
+                .filter(r -> !WalSource.isOf(r.record()))
+                .forEach(r -> first.putIfAbsent(r.record().client(), r));
         List<CatalogRow> order =
                 new ArrayList<>(
                         first.values().stream()

@@ -1,5 +1,6 @@
 package io.holdfast.node.rehearsal;
 
+import io.grpc.ProxyDetector;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.chunk.ChunkStore;
@@ -66,6 +67,7 @@ public final class RehearsalRunner implements AutoCloseable {
     private final InstantSource clock;
     private final RandomGenerator random;
     private final Path folder;
+    private volatile Optional<ProxyDetector> agentProxy = Optional.empty();
     private boolean running;
     private @Nullable RehearsalSandbox open;
     private boolean closed;
@@ -102,6 +104,11 @@ public final class RehearsalRunner implements AutoCloseable {
     /** Whether this node can hold a sandbox now: passive, with storage and catalog. */
     public boolean isPossible() {
         return site.state().role() == SiteRole.STANDBY && store.isPresent() && catalog.isPresent();
+    }
+
+    /** Sets how a sandbox reaches roaming agents. */
+    public void reachesAgentsBy(ProxyDetector proxy) {
+        agentProxy = Optional.of(proxy);
     }
 
     /** Whether a sandbox reads the node's store. */
@@ -196,6 +203,7 @@ public final class RehearsalRunner implements AutoCloseable {
                     "Name it among the device's storages again; see: holdfast storage pool");
         }
         TlsMaterial tls = identity();
+        agentProxy.ifPresent(tls::reachesAgentsBy);
         RehearsalRun run =
                 new RehearsalRun(
                         id,

@@ -64,7 +64,11 @@ public final class CatalogRowBuilder {
     /** The next frame, in the order of the store. */
     public Found next(PieceHeader header) {
         ChunkId id = header.id();
-        Optional<JobRecord> job = state.job(header.job());
+        // An adopted checkpoint of WAL has a job of its own.
+        Optional<JobRecord> job =
+                JobPlanner.makerOf(state, header.record().piece())
+                        .filter(JobRecord::isLog)
+                        .or(() -> state.job(header.job()));
         Kind kind =
                 job.isEmpty()
                         ? state.isForgotten(header.job()) ? Kind.RECORDED : Kind.UNKNOWN

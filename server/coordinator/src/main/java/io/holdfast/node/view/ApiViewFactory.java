@@ -289,7 +289,9 @@ public final class ApiViewFactory {
         if (job != null && state.lostPieces().contains(job.id())) {
             return "LOST";
         }
-        return job != null && job.recovered() ? "RECOVERED_FROM_DIVERGENCE" : "NORMAL";
+        return job != null && job.recovered() && !job.isLog()
+                ? "RECOVERED_FROM_DIVERGENCE"
+                : "NORMAL";
     }
 
     /** The clients that would be, or are, suspended while a site is active. */
@@ -322,7 +324,7 @@ public final class ApiViewFactory {
     }
 
     /** The same with the sources of those clients alone that are {@code read} there. */
-    static List<IdentifierView> unmapped(
+    public static List<IdentifierView> unmapped(
             StateQueries lookup, Site active, Predicate<StateQueries.Client> read) {
         Set<String> all = new LinkedHashSet<>();
         // The outputs of one group and catalog have the same addresses: one of them is tried.

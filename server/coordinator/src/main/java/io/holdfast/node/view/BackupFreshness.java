@@ -67,6 +67,13 @@ public final class BackupFreshness {
                             .filter(due -> micros(due) >= addedMicros(client.id()));
             long good = backed(state, client.id(), now).orElse(0L);
             JobRecord last = newest(state, client, now).orElse(null);
+            if (client.view().roaming()) {
+                long since = Math.max(good, addedMicros(client.id()));
+                if (micros(now) - since > client.view().awayLimit().toMillis() * 1000) {
+                    facts.add(new Fact.Stated(ClientHealthChecks.away(client.view(), good)));
+                }
+                started = Optional.empty();
+            }
             if (suspended && started.filter(due -> micros(due) > good).isPresent()) {
                 facts.add(new Fact.Suspended(client.view().name(), good, active));
             } else if (started.filter(due -> micros(due) > good).isPresent()) {
@@ -105,6 +112,7 @@ public final class BackupFreshness {
             // That the other site is away is told once, not for each client.
             boolean away = state.repl().mode() != ReplicationStatus.Mode.SYNC;
             if (point != null
+                    && !client.view().roaming()
                     && ((away ? point.isLate(micros(now)) : point.isMissed(micros(now)))
                             || point.isTooSlow())) {
                 facts.add(

@@ -7,6 +7,7 @@ import static io.holdfast.node.view.HealthChecks.time;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.node.view.HealthChecks.Run;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.util.Optional;
@@ -73,6 +74,17 @@ final class ClientHealthChecks {
                                 : f.run()
                                         .map(run -> "holdfast jobs " + run.job())
                                         .orElse("holdfast backup " + f.client())));
+    }
+
+    static Need away(ClientResource roaming, long goodMicros) {
+        return new Need(
+                "missed-backup",
+                "client " + roaming.name(),
+                hasNone(roaming.name(), goodMicros)
+                        + ": it roams, and its limit of "
+                        + TimeSpan.of(roaming.awayLimit())
+                        + " has passed. Connect it to the network, or raise --away-limit",
+                "holdfast client show " + roaming.name());
     }
 
     static Need ofFuture(Fact.OfFuture f) {

@@ -253,6 +253,9 @@ public final class HealthChecks {
         record AgentSilent(String client, Endpoint address, long sinceMicros, boolean neverReached)
                 implements Fact {}
 
+        /** What its finder has put into words already. */
+        record Stated(Need need) implements Fact {}
+
         /** An alert that a node cannot send. */
         record UnsentAlert(String node, HostHealthReport.UnsentAlert mute) implements Fact {}
 
@@ -420,6 +423,7 @@ public final class HealthChecks {
                 case Fact.ClockJumped f -> needs.add(NodeHealthChecks.clockJumped(f));
                 case Fact.Clocks f -> needs.addAll(NodeHealthChecks.clocks(f));
                 case Fact.Flooded f -> needs.add(NodeHealthChecks.flooded(f));
+                case Fact.Stated f -> needs.add(f.need());
                 case Fact.Console f -> needs.add(NodeHealthChecks.console(f));
                 case Fact.AgentSilent f ->
                         ClientHealthChecks.silent(f, nowMicros).ifPresent(needs::add);

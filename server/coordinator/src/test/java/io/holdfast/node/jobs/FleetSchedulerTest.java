@@ -12,6 +12,8 @@ import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -129,6 +131,61 @@ class FleetSchedulerTest {
                 .allSatisfy(job ->
                         assertThat(job.openedMicros() - foretold.get(job.client()))
                                 .isBetween(0L, 60 * TestCluster.SECOND));
+    }
+
+    private UUID onlyRoamingClient() {
+        UUID laptop = cluster.lookup().client("c0").id();
+        cluster.lookup().clients().stream()
+                .filter(client -> !client.id().equals(laptop))
+                .forEach(client -> cluster.delete(client.id()));
+        cluster.set(laptop, Map.of("roaming", "true", "awayLimit", "3d"));
+        return laptop;
+    }
+
+    @Test
+    void aRoamingClientIsBackedUpWhenItIsBackAndReportedOnlyAfterItsLimit() {
+        UUID laptop = onlyRoamingClient();
+        plan(Map.of("window", "22:00-23:00"));
+
+        run(Duration.ofHours(59), true);
+        assertThat(begun).isEmpty();
+        assertThat(BackupFreshness.facts(cluster.lookup(), now)).isEmpty();
+        run(Duration.ofHours(2), true);
+        assertThat(BackupFreshness.facts(cluster.lookup(), now))
+                .singleElement()
+                .asString()
+                .contains("missed-backup", "its limit of 3d has passed");
+
+        scheduler.reaches(laptop::equals);
+        run(Duration.ofHours(1), true);
+        assertThat(begun).as("once, and outside its window").hasSize(1);
+        assertThat(BackupFreshness.facts(cluster.lookup(), now)).isEmpty();
+    }
+
+    @Test
+    void interruptedBackupsOfARoamingClientAreRepeatedEverMoreSlowly() {
+        scheduler.reaches(onlyRoamingClient()::equals);
+
+        for (int round = 0; round < 360; round++) {
+            run(Duration.ofSeconds(10), false);
+            cluster.state()
+                    .openJobs()
+                    .forEach(job ->
+                            cluster.apply(
+                                    new StateCommand.JobEnded(
+                                            job.id(),
+                                            JobState.CANCELLED,
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            JobTotals.NONE,
+                                            "Interrupted: the client is away",
+                                            Optional.empty())));
+        }
+
+        assertThat(begun).hasSizeBetween(8, 10);
+        assertThat(RoamingBackups.wentAway("Its agent says: Storage a:1 does not answer. Data"))
+                .isTrue();
+        assertThat(RoamingBackups.wentAway("Its agent says: There is no /home/ada")).isFalse();
     }
 
     @Test

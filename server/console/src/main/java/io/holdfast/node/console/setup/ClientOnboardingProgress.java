@@ -15,6 +15,7 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import java.time.Duration;
@@ -140,7 +141,9 @@ public record ClientOnboardingProgress(
                                     api -> api.jobs(new Requests.JobFilter(name, null, 20)))
                             .value()
                             .stream()
-                            .filter(job -> job.kind().equals("backup"))
+                            .filter(job ->
+                                    job.kind().equals("backup")
+                                            && !WalSource.LEVEL.equals(job.level()))
                             .max(Comparator.comparingLong(job -> job.started().micros()))
                             .orElse(null);
         } catch (ApiException e) {

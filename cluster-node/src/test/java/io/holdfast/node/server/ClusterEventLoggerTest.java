@@ -1,4 +1,4 @@
-package io.holdfast.node.view;
+package io.holdfast.node.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,6 +1,7 @@
-package io.holdfast.node.jobs;
+package io.holdfast.node.service;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.standard.Identifier;

@@ -1,4 +1,4 @@
-package io.holdfast.node.view;
+package io.holdfast.node.service;
 
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.api.Moment;
@@ -6,6 +6,7 @@ import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.client.RehearsalReports;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.VersionedResource;

@@ -1,4 +1,4 @@
-package io.holdfast.node.view;
+package io.holdfast.node.server;
 
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.Sizes;
@@ -79,7 +79,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
     private static Optional<String> job(
             StateQueries lookup, Optional<JobRecord> before, JobRecord job) {
         String what =
-                capital(job.kind())
+                (job.isLog() ? "WAL job" : capital(job.kind()))
                         + " of "
                         + lookup.client(job.client())
                                 .map(c -> LogSanitizer.of(c.view().name()))

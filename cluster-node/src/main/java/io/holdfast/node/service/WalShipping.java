@@ -1,0 +1,255 @@
+package io.holdfast.node.service;
+
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobProgressTracker;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.WalSource;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** On the leader: keeps one job open for each server whose WAL is shipped, and measures how far each site is behind. */
+public final class WalShipping {
+    private static final Logger LOG = LoggerFactory.getLogger(WalShipping.class);
+
+    /** Longer than the pause between two jobs, and than a restart of the database. */
+    private static final Duration LATE = Duration.ofMinutes(2);
+
+    private final RaftClusterStateStore log;
+    private final NodeRpcClients peers;
+    private final JobRunner jobs;
+    private final JobProgressTracker journal;
+    private final InstantSource clock;
+    private final WalCheckpointAdopter adopter;
+    private final Map<UUID, WalProgress> progress = new ConcurrentHashMap<>();
+
+    /** Jobs that were cut off, and whose checkpoint is adopted if they had any. */
+    private final Set<UUID> settled = ConcurrentHashMap.newKeySet();
+
+    private volatile BooleanSupplier leads = () -> false;
+    private volatile Instant leadsSince = Instant.MAX;
+
+    public WalShipping(
+            RaftClusterStateStore log,
+            NodeRpcClients peers,
+            JobRunner jobs,
+            JobProgressTracker journal,
+            InstantSource clock) {
+        this.log = log;
+        this.peers = peers;
+        this.jobs = jobs;
+        this.journal = journal;
+        this.clock = clock;
+        this.adopter = new WalCheckpointAdopter(log, peers);
+    }
+
+    /**
+     * The task of one leadership.
+     *
+     * @param stir keeps the node from resting while WAL is shipped
+     */
+    public Runnable rounds(BooleanSupplier serves, Runnable stir) {
+        leads = serves;
+        leadsSince = clock.instant();
+        progress.clear();
+        settled.clear();
+        return () -> round(stir);
+    }
+
+    private void round(Runnable stir) {
+        StateQueries lookup = StateQueries.in(log.state());
+        ClusterState state = lookup.state();
+        Set<UUID> newest = new HashSet<>();
+        for (JobRecord job : state.openJobs()) {
+            if (job.isLog()) {
+                newest.add(job.id());
+                attempt(job.client(), () -> watch(lookup, job));
+            }
+        }
+        for (Client client : lookup.clients()) {
+            for (String source : client.view().walSources()) {
+                stir.run();
+                WalJobRules rules = WalJobRules.of(state, client.id(), source);
+                rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
+                attempt(client.id(), () -> resume(lookup, client, source, rules));
+            }
+        }
+        progress.keySet().retainAll(newest);
+        settled.retainAll(newest);
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private static void attempt(UUID client, Step step) {
+        try {
+            step.run();
+        } catch (IOException | ApiException e) {
+            LOG.debug("The WAL of client {} waits: {}", client, e.getMessage());
+        }
+    }
+
+    private void watch(StateQueries lookup, JobRecord job) throws IOException {
+        boolean wanted =
+                lookup.client(job.client())
+                        .filter(c -> c.view().walSources().contains(WalJobRules.sourceOf(job)))
+                        .isPresent();
+        if (!wanted || lookup.state().draining().isPresent()) {
+            jobs.cancel(job); // it stores what the server has, and ends as complete
+        }
+        Progress said = journal.brief(job.id()).progress();
+        if (said.getCheckpoint().size() != ChunkId.BYTES || said.getCoveredSecond() <= 0) {
+            return;
+        }
+        WalProgress known = progress.computeIfAbsent(job.id(), _ -> new WalProgress());
+        known.reported(
+                WireCodec.chunkId(said.getCheckpoint()),
+                Instant.ofEpochSecond(Math.min(said.getCoveredSecond(), 1L << 36)),
+                clock.instant());
+        List<ChunkId> pending = known.pending();
+        Endpoint storage = job.job().pairs().getFirst().output().endpoint();
+        Optional<Endpoint> other =
+                lookup.at(storage, lookup.state().epoch().site().peer())
+                        .filter(there -> !lookup.now(storage).equals(Optional.of(there)));
+        // The other site adopts a checkpoint only of a job that it knows.
+        if (!pending.isEmpty()
+                && other.isPresent()
+                && !lookup.state().hasOneSite()
+                && lookup.state().repl().mode() == ReplicationStatus.Mode.SYNC
+                && log.acknowledged().isRecorded(job, log::appliedIndex)) {
+            BitSet lacking = peers.storage(other.get()).lacks(job.id(), pending);
+            int last = lacking.previousClearBit(pending.size() - 1);
+            if (last >= 0) {
+                known.arrived(pending.get(last));
+            }
+        }
+    }
+
+    private void resume(StateQueries lookup, Client client, String source, WalJobRules rules)
+            throws IOException {
+        ClusterState state = lookup.state();
+        if (state.draining().isPresent()) {
+            return;
+        }
+        Optional<JobRecord> cut = rules.cutOff().filter(job -> !settled.contains(job.id()));
+        if (cut.isPresent()) {
+            // A search of the store is spared where this leader has heard of no checkpoint since
+            // the job began.
+            if (cut.get().openedMicros() / 1000 <= leadsSince.toEpochMilli()
+                    || progress.containsKey(cut.get().id())) {
+                adopter.adopt(lookup, cut.get());
+            }
+            settled.add(cut.get().id());
+        } else if (rules.isDue(state.epoch(), clock.instant())
+                && lookup.unbacked(client, state.epoch().site()).isEmpty()) {
+            UUID id = Uuid7.of(clock.millis(), new SecureRandom());
+            Job job = JobPlanner.backup(lookup, client, source, id, JobPlanner.pieceFor(id));
+            JobPlanner.requirePossible(lookup, client, job);
+            log.submit(new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL), id);
+            jobs.follow(id);
+        }
+    }
+
+    /** The same view, with the state of its client's WAL. */
+    public ClientView described(ClientView view) {
+        StateQueries lookup = StateQueries.in(log.state());
+        List<ClientView.Wal> all =
+                lookup.client(view.id()).stream()
+                        .flatMap(client ->
+                                client.view().walSources().stream()
+                                        .map(source -> view(lookup, client, source)))
+                        .toList();
+        return all.isEmpty() ? view : view.withWal(all);
+    }
+
+    private ClientView.Wal view(StateQueries lookup, Client client, String source) {
+        WalJobRules rules = WalJobRules.of(lookup.state(), client.id(), source);
+        Optional<WalProgress> live = rules.open().map(job -> progress.get(job.id()));
+        Double stored = age(live, WalProgress::storedUntil, rules.coveredUntil(false));
+        Optional<String> problem =
+                lookup.unbacked(client, lookup.state().epoch().site())
+                        .or(() ->
+                                rules.failed().filter(_ -> live.isEmpty()).map(JobRecord::message))
+                        .or(() ->
+                                Optional.of("its job stores nothing")
+                                        .filter(_ -> stored != null && stored > LATE.toSeconds()));
+        return new ClientView.Wal(
+                WalSource.baseOf(source),
+                stored,
+                age(live, WalProgress::protectedUntil, rules.coveredUntil(true)),
+                problem.orElse(null));
+    }
+
+    private @Nullable Double age(
+            Optional<WalProgress> live,
+            Function<WalProgress, Optional<Instant>> until,
+            Optional<Instant> catalogued) {
+        return live.flatMap(until)
+                .or(() -> catalogued)
+                .map(moment ->
+                        Math.max(0, Duration.between(moment, clock.instant()).toMillis()) / 1e3)
+                .orElse(null);
+    }
+
+    /** The servers whose WAL is not being shipped. Only the leader knows, once its jobs have reported. */
+    public Stream<Fact> facts() {
+        if (!leads.getAsBoolean() || clock.instant().minusSeconds(15).isBefore(leadsSince)) {
+            return Stream.empty();
+        }
+        StateQueries lookup = StateQueries.in(log.state());
+        return lookup.clients().stream()
+                .flatMap(client ->
+                        client.view().walSources().stream()
+                                .map(source -> view(lookup, client, source))
+                                .filter(wal -> wal.problem() != null)
+                                .filter(wal ->
+                                        wal.storedSeconds() == null
+                                                || wal.storedSeconds() > LATE.toSeconds())
+                                .map(wal -> stopped(client.view().name(), wal)));
+    }
+
+    private static Fact stopped(String client, ClientView.Wal wal) {
+        return new Fact.Stated(
+                new Need(
+                        "wal-stopped",
+                        "client " + client,
+                        "The WAL of %s on client %s is not being shipped, and its slot keeps it on the database's disk up to max_slot_wal_keep_size: %s"
+                                .formatted(wal.source(), client, wal.problem()),
+                        "holdfast jobs --client " + client));
+    }
+}

@@ -1,0 +1,82 @@
+package io.holdfast.node.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.WalSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class WalJobRulesTest {
+    private static final String SOURCE = "pgwal://main";
+
+    private final TestCluster cluster = TestCluster.create();
+    private final Random random = new Random(1);
+
+    private WalJobRules rules() {
+        return WalJobRules.of(cluster.state(), TestCluster.CRIT, SOURCE);
+    }
+
+    private boolean isDue() {
+        return rules().isDue(cluster.state().epoch(), Instant.ofEpochMilli(cluster.now() / 1000));
+    }
+
+    private JobRecord open() {
+        UUID id = Uuid7.of(cluster.now() / 1000, random);
+        var client = cluster.lookup().client(TestCluster.CRIT).orElseThrow();
+        return cluster.open(
+                JobPlanner.backup(cluster.lookup(), client, SOURCE, id, JobPlanner.pieceFor(id)),
+                "backup",
+                client.id(),
+                WalSource.LEVEL);
+    }
+
+    private void fail(JobRecord job) {
+        cluster.apply(
+                new StateCommand.JobEnded(
+                        job.id(),
+                        JobState.FAILED,
+                        Optional.empty(),
+                        Optional.empty(),
+                        JobTotals.NONE,
+                        "no server",
+                        Optional.empty()));
+    }
+
+    @Test
+    void oneJobFollowsTheOtherAndNoneIsABackupOfTheClient() {
+        JobRecord job = open();
+        cluster.pass(Duration.ofHours(1));
+        assertThat(isDue()).isFalse();
+
+        cluster.complete(job);
+
+        assertThat(isDue()).isTrue();
+        assertThat(rules().cutOff()).isEmpty();
+        assertThat(cluster.state().backedMicros(TestCluster.CRIT)).isEmpty();
+    }
+
+    @Test
+    void aServerThatIsDownIsTriedEveryFiveMinutesInTheEnd() {
+        for (int step = 0; step < 360; step++) {
+            cluster.pass(Duration.ofSeconds(10));
+            if (isDue()) {
+                fail(open());
+            }
+        }
+
+        assertThat(rules().jobs()).hasSizeBetween(15, 20);
+        assertThat(rules().cutOff()).isPresent();
+        assertThat(rules().failed().orElseThrow().message()).isEqualTo("no server");
+    }
+}

@@ -1,0 +1,79 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.jobs.DueBackupQueue.DueBackup;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.ScheduleResource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Decides when a connected roaming client is backed up: after a start of its schedule, and after an interruption. Pure. */
+final class RoamingBackups {
+    /** Begins the message of a backup that is to be repeated, also after a change of epoch. */
+    static final String INTERRUPTED = "Interrupted";
+
+    /** How nodes and agents word a failure that a sleep, a shutdown or a lost network causes. */
+    private static final Pattern GONE =
+            Pattern.compile(
+                    "The agent (did not answer|has not reported|was stopped|restarted)|Storage \\S+ does not answer");
+
+    /** Doubles with each interruption within a day, so that a client with a bad link cannot flood the cluster state with jobs. */
+    private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
+
+    private RoamingBackups() {}
+
+    /** Whether a roaming client's backup has failed only because the client went away. */
+    static boolean wentAway(String message) {
+        return GONE.matcher(message.replace(AgentReportTruncator.SAYS, "")).lookingAt();
+    }
+
+    static Optional<DueBackup> due(
+            StateQueries lookup, BackupStartTimes turns, Client client, Instant now) {
+        List<JobRecord> backups =
+                lookup.state().jobsOf(client.id()).stream()
+                        .filter(JobRecord::isLiveBackup)
+                        .filter(j ->
+                                JobPlanner.covers(
+                                        j.job().pairs().getFirst().input(), client.view()))
+                        .toList();
+        Optional<JobRecord> last = backups.stream().findFirst();
+        if (last.filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor()).isPresent()) {
+            return Optional.empty();
+        }
+        Instant tried =
+                last.map(JobRecord::openedMicros)
+                        .or(() -> lookup.state().backedMicros(client.id()))
+                        .map(micros -> Instant.ofEpochMilli(micros / 1000))
+                        .orElseGet(() -> BackupStartTimes.added(client));
+        long dayAgo = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;
+        long recent =
+                backups.stream()
+                        .takeWhile(j -> isInterrupted(j) && j.openedMicros() > dayAgo)
+                        .count();
+        Optional<String> level =
+                turns.newest(client)
+                        .filter(tried::isBefore)
+                        .flatMap(_ -> JobScheduler.schedule(lookup, client))
+                        .map(ScheduleResource::level)
+                        .or(() ->
+                                last.filter(j ->
+                                                isInterrupted(j)
+                                                        || JobScheduler.isLost(lookup.state(), j))
+                                        .filter(_ -> !now.isBefore(tried.plus(pause(recent))))
+                                        .map(JobRecord::level));
+        return level.map(word -> new DueBackup(client.id(), now, word, now, Optional.empty()));
+    }
+
+    private static Duration pause(long interruptions) {
+        return FIRST_PAUSE.multipliedBy(1L << Math.min(interruptions, 12));
+    }
+
+    private static boolean isInterrupted(JobRecord job) {
+        return job.state() == JobState.CANCELLED && job.message().startsWith(INTERRUPTED);
+    }
+}
