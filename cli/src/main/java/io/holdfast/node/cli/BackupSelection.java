@@ -10,6 +10,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -334,6 +335,7 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
     static List<BackupSelection> having(Stream<PieceView> backups, String meant) {
         String path = pathOf(meant);
         return backups.filter(BackupSelection::exists)
+                .filter(p -> !WalSource.isType(p.type()) || WalSource.isWal(meant))
                 .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
                 .flatMap(p -> below(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
                 .toList();

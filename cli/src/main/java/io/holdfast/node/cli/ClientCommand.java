@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.Stack;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -82,6 +83,7 @@ final class ClientCommand {
                 "",
                 "Example: holdfast client add db1 --source /etc --source /srv",
                 "         holdfast client add hr --source /srv --private",
+                "         holdfast client add ada-laptop --roaming --source /home/ada",
                 "         holdfast client add thermostat-7 --method settings",
                 "         holdfast client add --from hosts.csv --source /etc > lines.csv",
                 "         holdfast client add crit --address 10.10.11.22 \\",
@@ -279,7 +281,7 @@ final class ClientCommand {
                         new InvitationIssuer(cluster, validity).agents(added, keys, BOTH);
                 boolean lacksStandIn =
                         client.drAddress().isEmpty()
-                                && !client.isDevice()
+                                && !client.isAtNeitherSite()
                                 && !cluster.context().nodes(Site.DR).isEmpty();
                 output.saved(
                         invited,
@@ -302,7 +304,7 @@ final class ClientCommand {
             StringBuilder text = new StringBuilder();
             text.append("Client ").append(name).append(" is ").append(id).append(". ");
             text.append(AgentEnroller.start(enrolled.folders())).append(hint(client));
-            if (client.drAddress().isEmpty() && !client.isDevice()) {
+            if (client.drAddress().isEmpty() && !client.isAtNeitherSite()) {
                 text.append(
                         "It has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.\n");
             }
@@ -548,7 +550,9 @@ final class ClientCommand {
             ClientView.@Nullable Rpo rpo,
             ClientView.@Nullable Rto rto,
             ClientView.@Nullable Quota quota,
-            boolean revoked) {
+            boolean revoked,
+            @Nullable Boolean connected,
+            @Nullable List<ClientView.Wal> wal) {
         ClientView view() {
             return new ClientView(
                     client.id(),
@@ -559,7 +563,9 @@ final class ClientCommand {
                     rpo,
                     rto,
                     quota,
-                    ClientView.Facts.of(ClientResource.of(client.toResource()), revoked));
+                    ClientView.Facts.of(ClientResource.of(client.toResource()), revoked),
+                    connected,
+                    wal);
         }
 
         static Listed of(ResourceView client, Optional<ClientView> backups) {
@@ -571,7 +577,9 @@ final class ClientCommand {
                     backups.map(ClientView::rpo).orElse(null),
                     backups.map(ClientView::rto).orElse(null),
                     backups.map(ClientView::quota).orElse(null),
-                    backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent());
+                    backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent(),
+                    backups.map(ClientView::connected).orElse(null),
+                    backups.map(ClientView::wal).orElse(null));
         }
     }
 
@@ -617,6 +625,15 @@ final class ClientCommand {
             return ExitCode.DONE;
         }
 
+        private static String rpoCell(ClientView client) {
+            String cell =
+                    Stream.concat(
+                                    Stream.ofNullable(client.rpo()).map(ClientCommand::rpo),
+                                    client.shippedWal().stream().map(wal -> "WAL " + wal.brief()))
+                            .collect(Collectors.joining("; "));
+            return cell.isEmpty() ? "-" : cell;
+        }
+
         private static String table(List<ClientView> clients) {
             CliFormat.Table table =
                     new CliFormat.Table(
@@ -637,11 +654,11 @@ final class ClientCommand {
                         listed.name() + (client.revoked() ? " (revoked)" : ""),
                         listed.lastBackup() == null ? "never" : CliFormat.time(listed.lastBackup()),
                         listed.nextBackup() == null ? "none" : CliFormat.time(listed.nextBackup()),
-                        listed.rpo() == null ? "-" : rpo(listed.rpo()),
+                        rpoCell(listed),
                         listed.rto() == null ? "-" : rto(listed.rto()),
                         client.group(),
                         client.sources(),
-                        client.address(),
+                        listed.connected() == null ? client.address() : listed.roamingWords(),
                         Objects.requireNonNullElse(client.drAddress(), "-"),
                         client.critical() ? "critical" : "non-critical",
                         client.owner());

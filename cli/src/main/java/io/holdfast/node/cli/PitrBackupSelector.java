@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -21,8 +22,12 @@ final class PitrBackupSelector {
 
     private PitrBackupSelector() {}
 
-    /** @param text as for {@link BackupSelection}; a piece that is named by its id is taken as it is */
-    static BackupSelection find(ClusterClient cluster, String text, Instant moment) {
+    /**
+     * @param text as for {@link BackupSelection}; a piece that is named by its id is taken as it is
+     * @param until empty for the newest moment of shipped WAL
+     */
+    static BackupSelection find(ClusterClient cluster, String text, Optional<Instant> until)
+            throws InterruptedException {
         BackupSelection newest = BackupSelection.find(cluster, text, null);
         Source source =
                 newest.named()
@@ -35,6 +40,39 @@ final class PitrBackupSelector {
                                         "Name one, as db1:mariadb://shop, or choose a backup with --at."));
         if (!newest.isNamedByClient(text)) {
             return newest;
+        }
+        Optional<WalBackupSelector> wal =
+                Optional.of(source.toString())
+                        .filter(WalSource::isBase)
+                        .map(base -> new WalBackupSelector(cluster, newest.piece().client(), base));
+        Optional<BackupSelection> shipped =
+                wal.isEmpty() ? Optional.empty() : wal.get().find(until);
+        if (until.isEmpty()) {
+            BackupSelection latest = latest(shipped, newest);
+            if (latest.equals(newest)) {
+                cluster.note(
+                        "No shipped WAL follows the newest backup, so that is restored alone.");
+            }
+            return latest;
+        }
+        if (shipped.isPresent()) {
+            return shipped.get();
+        }
+        Instant moment = until.get();
+        Optional<Instant> walEnd =
+                wal.flatMap(WalBackupSelector::newest)
+                        .flatMap(WalBackupSelector::coverage)
+                        .map(WalSource.Coverage::until);
+        if (walEnd.filter(moment::isAfter)
+                .filter(at -> at.toEpochMilli() * 1000 > newest.piece().backupTime().micros())
+                .isPresent()) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The stored WAL of %s ends at %s; nothing was restored."
+                            .formatted(
+                                    source,
+                                    CliFormat.time(Moment.of(walEnd.get().toEpochMilli() * 1000))),
+                    "To restore all of it, give --until latest.");
         }
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
         List<BackupSelection> all =
@@ -65,6 +103,17 @@ final class PitrBackupSelector {
                                 "If its server still has them, back up now, and repeat this: holdfast backup "
                                         + newest.piece().clientName()
                                         + ". If the database was dropped, create an empty one first."));
+    }
+
+    /** A base backup that began after the shipped WAL has ended is the later one. */
+    private static BackupSelection latest(
+            Optional<BackupSelection> shipped, BackupSelection newest) {
+        long began = newest.piece().backupTime().micros();
+        return shipped.filter(wal ->
+                        WalBackupSelector.coverage(wal)
+                                .filter(c -> c.until().toEpochMilli() * 1000 >= began)
+                                .isPresent())
+                .orElse(newest);
     }
 
     /** When its dump ended; empty when it has none, or its agent does not say. */

@@ -491,6 +491,10 @@ final class ResourceCommandFactory {
                 if (b.rpo() != null) {
                     table.row("RPO", ClientCommand.rpo(b.rpo()));
                 }
+                b.shippedWal().forEach(wal -> table.row("WAL of " + wal.source(), wal.words()));
+                if (b.connected() != null) {
+                    table.row("agent", b.roamingWords());
+                }
                 if (b.rto() != null) {
                     table.row("RTO", ClientCommand.rto(b.rto()));
                 }

@@ -7,6 +7,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Parameters;
             "         holdfast restore db1:postgres://orders --target postgres://copy",
             "         holdfast restore host1:libvirt://web01 --target libvirt://web01-copy",
             "         holdfast restore db1:mariadb://shop --until '2026-12-19 14:30' --overwrite",
+            "         holdfast restore db1:pgbase://main --until latest --target pgbase:///srv/pg",
             "         holdfast restore 0192... --to other --target /tmp/home \\",
             "             --passphrase-file passphrase.txt"
         })
@@ -66,7 +68,7 @@ final class RestoreCommand extends ApiCommand {
             paramLabel = "TIME",
             description =
                     "Point-in-time restore of a database with kept logs: everything"
-                            + " committed before this time. Uses the first backup after it.")
+                            + " committed before this time. With shipped WAL also: latest.")
     private @Nullable String until;
 
     @Option(
@@ -162,7 +164,7 @@ final class RestoreCommand extends ApiCommand {
                     "Give --until a time before the attack.");
         }
         Instant moment =
-                until == null
+                until == null || until.equals("latest")
                         ? null
                         : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
                                 .truncatedTo(ChronoUnit.SECONDS);
@@ -213,9 +215,10 @@ final class RestoreCommand extends ApiCommand {
         return JobCommandSupport.exitCode(job);
     }
 
-    private BackupSelection select(ClusterClient cluster, @Nullable Instant moment) {
-        if (moment != null) {
-            return PitrBackupSelector.find(cluster, what, moment);
+    private BackupSelection select(ClusterClient cluster, @Nullable Instant moment)
+            throws InterruptedException {
+        if (until != null) {
+            return PitrBackupSelector.find(cluster, what, Optional.ofNullable(moment));
         }
         return lastClean
                 ? BackupSelection.lastClean(cluster, what, at)
@@ -226,7 +229,14 @@ final class RestoreCommand extends ApiCommand {
     private String target(BackupSelection choice, @Nullable Instant moment) {
         String into =
                 Optional.ofNullable(target)
-                        .or(() -> choice.named().filter(s -> !s.isTree()).map(Source::toString))
+                        .or(() ->
+                                choice.named()
+                                        .filter(s -> !s.isTree())
+                                        .map(Source::toString)
+                                        .map(named ->
+                                                WalSource.isWal(named)
+                                                        ? WalSource.baseOf(named)
+                                                        : named))
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,

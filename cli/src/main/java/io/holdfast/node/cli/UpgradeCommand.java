@@ -1,7 +1,10 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.Release;
+import io.holdfast.standard.WalSource;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -39,9 +42,20 @@ final class UpgradeCommand extends ApiCommand {
                         status.members(),
                         status.activeSite(),
                         status.replication(),
-                        status.openJobs());
+                        status.openJobs() - walJobs(cluster, status));
         output.result(plan, show(plan));
         return plan.obstacles().isEmpty() ? ExitCode.DONE : ExitCode.REFUSED;
+    }
+
+    /** Nobody can wait for these: one follows the other, and a restart loses nothing of them. */
+    private static int walJobs(ClusterClient cluster, StatusView status) {
+        var open = new Requests.JobFilter(null, JobView.State.OPEN, status.openJobs());
+        return status.openJobs() == 0
+                ? 0
+                : (int)
+                        cluster.read(api -> api.jobs(open)).stream()
+                                .filter(job -> WalSource.LEVEL.equals(job.level()))
+                                .count();
     }
 
     private static String show(UpgradePlan plan) {

@@ -124,6 +124,7 @@ class CommandFormSpecTest {
                         "Folders LINES ",
                         "Address TEXT ",
                         "DR address TEXT ",
+                        "Laptop, or behind NAT TRUTH ",
                         "Critical TRUTH ",
                         "Group TEXT group");
         assertThat(add.description())

@@ -2,6 +2,7 @@ package io.holdfast.web.model;
 
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
+import io.holdfast.standard.WalSource;
 import io.holdfast.web.page.PageFormat;
 
 /** The texts that lists and pages show for a job. Pure. */
@@ -44,7 +45,7 @@ public final class JobLabels {
     /** How it stands, in a sentence. */
     public static String title(Row job) {
         return switch (job.kind()) {
-                    case "backup" -> "Backup of ";
+                    case "backup" -> WalSource.LEVEL.equals(job.level()) ? "WAL of " : "Backup of ";
                     case "restore" -> "Restore to ";
                     default -> "Dry run of a restore to ";
                 }
