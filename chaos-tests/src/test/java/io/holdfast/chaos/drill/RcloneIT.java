@@ -1,6 +1,5 @@
 package io.holdfast.chaos.drill;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.CliDriver;
@@ -96,14 +95,7 @@ class RcloneIT {
     }
 
     private static String sh(String script) throws IOException {
-        Process process =
-                new ProcessBuilder("bash", "-ec", script)
-                        .directory(cluster.folder.toFile())
-                        .redirectErrorStream(true)
-                        .start();
-        String said = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertThat(process.onExit().join().exitValue()).as("%s: %s", script, said).isZero();
-        return said.strip();
+        return cluster.sh(script);
     }
 
     private static JobView.Progress backup() throws Exception {

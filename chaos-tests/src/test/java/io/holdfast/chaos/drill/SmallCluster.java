@@ -16,6 +16,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.StatusView;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -178,6 +179,17 @@ final class SmallCluster implements AutoCloseable {
                         + String.join("\n", processes.tail("d1", 30)));
     }
 
+    /** Until DR has every backup that is complete. */
+    void awaitAllProtected() throws Exception {
+        await(
+                holdfast::jobs,
+                all ->
+                        all.stream()
+                                .filter(job ->
+                                        job.kind().equals("backup") && job.state().succeeded())
+                                .allMatch(job -> job.protectedAt() != null));
+    }
+
     /** Kills the local server and the client's agent there, and makes DR active as soon as that is allowed. */
     void loseLocalSiteAndFailOver() throws Exception {
         processes.kill(List.of("l1", "agent-crit-local"));
@@ -203,6 +215,18 @@ final class SmallCluster implements AutoCloseable {
         assertThat(restore.state()).as(restore.message()).isEqualTo(JobView.State.COMPLETE);
         assertThat(new TreeComparer(0, 0).compare(expected, TreeDigest.of(target)).differences())
                 .isEmpty();
+    }
+
+    /** Runs a script in the cluster's folder; it must succeed. @return what it printed */
+    String sh(String script) throws IOException {
+        Process process =
+                new ProcessBuilder("bash", "-ec", script)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(true)
+                        .start();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.onExit().join().exitValue()).as("%s: %s", script, said).isZero();
+        return said.strip();
     }
 
     /** Any command. @return what it printed as its result */
