@@ -122,11 +122,12 @@ class LargeFilesTest {
     void anInterruptedFileIsNotSentAgain() throws Exception {
         jobs.storage.beforePut =
                 () -> {
-                    if (jobs.storage.puts == 15_000) {
+                    if (jobs.storage.puts >= 15_000) {
                         jobs.monitor.cancel();
                     }
                 };
         assertThatThrownBy(this::backup).isInstanceOf(CancellationException.class);
+        jobs.storage.beforePut = () -> {};
         int before = jobs.storage.puts;
         BackupJob.Result resumed = backup();
         assertThat(jobs.storage.puts - before).isLessThan(jobs.storage.offered - 14_900);

@@ -170,12 +170,13 @@ class LargeTreesTest {
         fillOneFolder();
         jobs.storage.beforePut =
                 () -> {
-                    if (jobs.storage.puts == 20) {
+                    if (jobs.storage.puts >= 20) {
                         jobs.monitor.cancel();
                     }
                 };
         assertThatThrownBy(() -> jobs.backup(source, true, small))
                 .isInstanceOf(CancellationException.class);
+        jobs.storage.beforePut = () -> {};
         jobs.storage.commits = 0;
         BackupJob.Result resumed = jobs.backup(source, true, small);
         assertThat(jobs.storage.commits).isOne();
