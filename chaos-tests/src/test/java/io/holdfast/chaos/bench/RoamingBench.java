@@ -1,9 +1,5 @@
 package io.holdfast.chaos.bench;
 
-import java.net.ServerSocket;
-import java.net.InetSocketAddress;
-import java.net.InetAddress;
-import java.io.IOException;
 import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.service.AgentServer;
 import io.holdfast.chaos.cluster.AotTraining;
@@ -20,6 +16,10 @@ import io.holdfast.transport.dialin.AgentDialer;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -96,8 +96,7 @@ public final class RoamingBench implements Callable<Integer> {
             if (!connecting.tryAcquire(1, TimeUnit.MINUTES)) {
                 throw new BenchFailed("The node takes no more than " + dialers.size() + " agents");
             }
-            AgentDialer dialer =
-                    new AgentDialer(identity, nobody, _ -> connecting.release());
+            AgentDialer dialer = new AgentDialer(identity, nobody, _ -> connecting.release());
             dialers.add(dialer);
             dialer.dial(List.of(real.servers().getFirst()));
         }
@@ -155,15 +154,16 @@ public final class RoamingBench implements Callable<Integer> {
     /** A port that closes each connection, for the tunnels by which the node asks for certificates. */
     private static int hangUp() throws IOException {
         ServerSocket port = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
-        Thread.ofVirtual().start(() -> {
-            try (port) {
-                while (true) {
-                    port.accept().close();
-                }
-            } catch (IOException e) {
-                System.err.println("Tunnels are refused from now on: " + e.getMessage());
-            }
-        });
+        Thread.ofVirtual()
+                .start(() -> {
+                    try (port) {
+                        while (true) {
+                            port.accept().close();
+                        }
+                    } catch (IOException e) {
+                        System.err.println("Tunnels are refused from now on: " + e.getMessage());
+                    }
+                });
         return port.getLocalPort();
     }
 

@@ -90,7 +90,7 @@ class AgentConfigTest {
                         "agent.json:1:1: identityDir: expected a value here; it is missing",
                         "agent.json:4:3: workers: expected 1 to 16 threads",
                         "agent.json:4:18: unknown key 'colour'; known are [clusterId, dataDir,"
-                                + " identityDir, listen, workers]");
+                                + " identityDir, listen, servers, workers]");
         assertThat(problems("{\n \"listen\" 5}"))
                 .containsExactly("agent.json:2:11: expected ':' after the key");
         assertThat(problems("[]"))
