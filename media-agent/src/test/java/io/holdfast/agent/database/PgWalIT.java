@@ -15,12 +15,17 @@ import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shipped WAL at the agent, with the newest PostgreSQL and with a frozen sample. */
 class PgWalIT extends DatabaseServers {
@@ -45,6 +50,24 @@ class PgWalIT extends DatabaseServers {
 
     /** A job that is stopped after its first checkpoint. */
     private static Backup wal(PgTestServer server, Backup... earlier) {
+        return wal(
+                server,
+                order -> {
+                    var _ =
+                            client.fixture
+                                    .agent()
+                                    .cancel(
+                                            CancelRequest.newBuilder()
+                                                    .setContext(order.getContext())
+                                                    .setJob(order.getJob())
+                                                    .build());
+                },
+                earlier);
+    }
+
+    private static Backup wal(
+            PgTestServer server, Consumer<JobOrder> atCheckpoint, Backup... earlier) {
+        AtomicBoolean first = new AtomicBoolean(true);
         JobOrder.Builder order = client.order("pgwal://" + server.name);
         ByteString pieces =
                 ByteString.copyFrom(
@@ -66,15 +89,9 @@ class PgWalIT extends DatabaseServers {
                 Iterators.transform(
                         client.fixture.agent().run(order.build()),
                         event -> {
-                            if (!event.getProgress().getCheckpoint().isEmpty()) {
-                                var _ =
-                                        client.fixture
-                                                .agent()
-                                                .cancel(
-                                                        CancelRequest.newBuilder()
-                                                                .setContext(order.getContext())
-                                                                .setJob(order.getJob())
-                                                                .build());
+                            if (!event.getProgress().getCheckpoint().isEmpty()
+                                    && first.getAndSet(false)) {
+                                atCheckpoint.accept(order.build());
                             }
                             return event;
                         });
@@ -146,6 +163,37 @@ class PgWalIT extends DatabaseServers {
                                     "healed",
                                     "?server:" + server.name))
                     .isEqualTo("600001");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fast", "immediate"})
+    void whatHadArrivedWhenTheServerStoppedIsStoredAndTheNextJobGoesOn(String mode)
+            throws Exception {
+        try (var server = server("1GB")) {
+            String at = "?server:" + server.name;
+            Backup base = base(server);
+            Backup cut =
+                    wal(
+                            server,
+                            _ -> {
+                                try {
+                                    insert(server, 30_000);
+                                    server.sql(
+                                            "postgres",
+                                            "DO $$ DECLARE goal pg_lsn = pg_current_wal_flush_lsn(); BEGIN WHILE (SELECT max(flush_lsn) FROM pg_stat_replication) < goal LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.05); END LOOP; END $$");
+                                    server.run("pg_ctl stop -ws -m " + mode + " -D " + server.name);
+                                } catch (IOException e) {
+                                    throw new UncheckedIOException(e);
+                                }
+                            },
+                            base);
+            var _ = PgTestServer.start(client, PgTestServer.NEWEST, server.name);
+            insert(server, 1);
+
+            assertThat(rows(cut, PgTestServer.NEWEST, mode + "1", at)).isEqualTo("30000");
+            assertThat(rows(wal(server, cut, base).complete(), PgTestServer.NEWEST, mode + "2", at))
+                    .isEqualTo("30001");
         }
     }
 

@@ -40,7 +40,10 @@ final class PgBaseBackup {
         JobMonitor monitor = dump.monitor();
         PgClientRunner postgres =
                 PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE);
-        Optional<Path> archive = walArchive(postgres, monitor);
+        Optional<Path> archive =
+                dump.shipsWal() && server.get("logs").isEmpty()
+                        ? Optional.empty()
+                        : walArchive(postgres, monitor);
         String position =
                 archive.isEmpty()
                         ? ""
@@ -86,7 +89,8 @@ final class PgBaseBackup {
     private static Optional<String> prepareShipping(PgClientRunner postgres, DumpWriter dump)
             throws IOException {
         try {
-            var _ = PgWalSlot.ensure(postgres, dump.client(), dump.monitor());
+            PgWalSlot.check(postgres, dump.client(), dump.monitor())
+                    .create(postgres, dump.monitor());
             return Optional.of(postgres.sql(dump.monitor(), PgWalRange.NOW));
         } catch (JobFailed e) {
             dump.monitor().warn("No WAL is shipped after this base backup. " + e.getMessage());
@@ -100,9 +104,7 @@ final class PgBaseBackup {
         Path settings = postgres.server().file();
         Optional<Path> archive = postgres.server().get("logs").map(Path::of);
         if (archive.isEmpty()) {
-            monitor.say(
-                    "logs",
-                    "this backup keeps none: " + settings + " names no folder of archived WAL");
+            monitor.say("logs", "none are kept: " + settings + " names no folder of archived WAL");
         } else if (postgres.isStandby(monitor)) {
             monitor.warn(
                     "The base backup is complete, but has no logs for --until: this server is a standby. Back up its primary, or remove 'logs' from "

@@ -91,7 +91,11 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
         String told =
                 RestoreUndoLog.told(stored, false, "The server in " + folder)
                         + until.map(moment -> " as it was before " + moment)
-                                .orElse(isShipped ? " as it was at " + PitrLogs.taken(stored) : "")
+                                .orElse(
+                                        isShipped
+                                                ? " with all of its stored WAL, which reaches at least to "
+                                                        + PitrLogs.taken(stored)
+                                                : "")
                         + (hasSpaces ? ", with its tablespaces in " + spaces : "");
         if (stored.dryRun()) {
             return told;

@@ -4,12 +4,15 @@ import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.RunningProgram;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -20,6 +23,8 @@ final class PgWalReceiver implements AutoCloseable {
     /** The receiver pauses while the folder has so much that is not stored. */
     private static final long MOST_WAITING_BYTES = 1L << 30;
 
+    private static final Duration LAST_POLL = Duration.ofMillis(100);
+    private static final int LAST_POLLS = 100;
     private static final String PARTIAL = ".partial";
 
     private final PgClientRunner postgres;
@@ -90,6 +95,39 @@ final class PgWalReceiver implements AutoCloseable {
     /** The position up to which {@link #open} can read, as of the last {@link #poll}. */
     long received() {
         return received;
+    }
+
+    /**
+     * Ends the receiver after the server has stopped, which can then not say how much has arrived.
+     *
+     * @return the position up to which {@link #open} can read. Zeros at the end of the WAL are left out; a restore puts them back
+     */
+    long drain(long stored) throws IOException {
+        RunningProgram running = receiver;
+        if (running != null) {
+            // A server that shuts down sends the rest of its WAL last.
+            for (int poll = 0; running.isAlive() && poll < LAST_POLLS; poll++) {
+                PitrLogs.pause(LAST_POLL, monitor);
+            }
+            running.close();
+        }
+        long end = stored;
+        while (Files.exists(file(end))) {
+            end = wal.segmentEnd(end);
+        }
+        if (Files.notExists(Path.of(file(end) + PARTIAL))) {
+            return end;
+        }
+        try (InputStream in = new BufferedInputStream(open(end, wal.segmentEnd(end)))) {
+            long position = end;
+            for (int next = in.read(); next >= 0; next = in.read()) {
+                position++;
+                end = next == 0 ? end : position;
+            }
+        } catch (EOFException notBegun) {
+            // The receiver had not written that far.
+        }
+        return end;
     }
 
     private RunningProgram start(long position) throws IOException {

@@ -71,7 +71,7 @@ final class PgWalShipper {
         if (base.isEmpty() && earlier.isPresent()) {
             base = earlier.get().folder(BASE);
         }
-        PgWalSlot slot = PgWalSlot.ensure(postgres, dump.client(), monitor);
+        PgWalSlot slot = PgWalSlot.check(postgres, dump.client(), monitor);
         PgWalRange start =
                 base.flatMap(PgWalRange::of)
                         .orElseThrow(() -> needsBase("There is no base backup to begin with"));
@@ -79,6 +79,7 @@ final class PgWalShipper {
                 PgWalRange.parse(postgres.sql(monitor, PgWalRange.NOW)).orElseThrow())) {
             throw needsBase("The last base backup is of another server or timeline");
         }
+        slot.create(postgres, monitor);
         dump.keepFolder(BASE, base.orElseThrow());
         dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
         PgWalRange stored = earlier.isEmpty() ? start : keep(earlier.get(), start, dump);
@@ -123,6 +124,9 @@ final class PgWalShipper {
                         : e;
             }
             monitor.warn("The WAL ends early: " + e.getMessage());
+            for (long end = receiver.drain(wal.to()); wal.to() < end; ) {
+                append(receiver, Math.min(end, wal.segmentEnd(wal.to())));
+            }
         }
         describe();
     }

@@ -10,25 +10,25 @@ import java.util.UUID;
  * nothing else protects the database's disk while the agent is down.
  *
  * @param limitBytes the server's {@code max_slot_wal_keep_size}
+ * @param exists false also if the server has given it up
  */
-record PgWalSlot(String name, long limitBytes) {
+record PgWalSlot(String name, long limitBytes, boolean exists) {
     private static final String SET_LIMIT =
             "ALTER SYSTEM SET max_slot_wal_keep_size = '10GB'; SELECT pg_reload_conf();";
 
-    /** Creates the client's slot if it is missing, or if the server has given it up. */
-    static PgWalSlot ensure(PgClientRunner postgres, UUID client, JobMonitor monitor)
+    /** The client's slot. @throws JobFailed if this server cannot ship its WAL */
+    static PgWalSlot check(PgClientRunner postgres, UUID client, JobMonitor monitor)
             throws IOException {
         if (!postgres.version().atLeast(13) || postgres.isStandby(monitor)) {
             throw new JobFailed("WAL is shipped only from a primary of PostgreSQL 13 or later");
         }
         String name = "holdfast_wal_" + client.toString().substring(24);
-        String own = " FROM pg_replication_slots WHERE slot_name = '" + name + "'";
         String[] said =
                 postgres.sql(
                                 monitor,
-                                "SELECT setting, pg_has_role('pg_read_all_stats', 'usage'), (SELECT count(*)"
-                                        + own
-                                        + " AND restart_lsn IS NOT NULL AND wal_status <> 'lost')"
+                                "SELECT setting, pg_has_role('pg_read_all_stats', 'usage'), (SELECT count(*) FROM pg_replication_slots WHERE slot_name = '"
+                                        + name
+                                        + "' AND restart_lsn IS NOT NULL AND wal_status <> 'lost')"
                                         + " FROM pg_settings WHERE name = 'max_slot_wal_keep_size'")
                         .split("\\|", -1);
         long megabytes = Long.parseLong(said[0]);
@@ -46,20 +46,21 @@ record PgWalSlot(String name, long limitBytes) {
             }
             monitor.warn(why); // to stop would let the slot grow
         }
+        return new PgWalSlot(name, megabytes < 0 ? Long.MAX_VALUE : megabytes << 20, exists);
+    }
+
+    /** Does nothing if it exists. */
+    void create(PgClientRunner postgres, JobMonitor monitor) throws IOException {
         if (!exists) {
             postgres.sql(
                     monitor,
-                    "SELECT pg_drop_replication_slot(slot_name)"
-                            + own
-                            + "; SELECT pg_create_physical_replication_slot('"
-                            + name
-                            + "', true)");
+                    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '%1$s'; SELECT pg_create_physical_replication_slot('%1$s', true)"
+                            .formatted(name));
             monitor.say(
                     "wal",
                     "the new slot %s keeps up to %d MB of WAL on the database's disk until it is stored"
-                            .formatted(name, megabytes));
+                            .formatted(name, limitBytes >> 20));
         }
-        return new PgWalSlot(name, megabytes < 0 ? Long.MAX_VALUE : megabytes << 20);
     }
 
     /** The statement that lets the server remove its WAL before a position. It answers one line. */
