@@ -11,19 +11,25 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 
 /**
  * What the cluster state says of the WAL jobs of one source, and when the next one begins. Pure.
  *
  * @param jobs newest first, without the adopted checkpoints
  * @param pieces the jobs that have made a backup, newest first, with those
- * @param lastBackupMicros when the client's newest ordinary backup ended; 0 if none is known
+ * @param lastBackupMicros when the newest backup of the server ended; 0 if none is known
  * @param backupRuns whether an ordinary backup of the client is open
  */
 record WalJobRules(
         List<JobRecord> jobs, List<JobRecord> pieces, long lastBackupMicros, boolean backupRuns) {
     private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
-    private static final Duration LONGEST_RETRY = Duration.ofMinutes(5);
+    private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
+
+    /** Beyond so many jobs in an hour, the next one waits {@link #THROTTLED}: the cluster state keeps only so many. */
+    private static final int MOST_PER_HOUR = 30;
+
+    private static final Duration THROTTLED = Duration.ofMinutes(5);
 
     /** After a job that was stopped early: whoever has cancelled it may need a moment without one, as for a rename. */
     private static final Duration AFTER_STOP = Duration.ofSeconds(30);
@@ -40,6 +46,9 @@ record WalJobRules(
                 all.stream().filter(job -> job.row().isPresent() && !job.isExpired()).toList(),
                 state.jobsOf(client).stream()
                         .filter(job -> job.isLiveBackup() && job.state().isComplete())
+                        .filter(job ->
+                                Source.allOf(job.job().pairs().getFirst().input())
+                                        .contains(Source.parse(WalSource.baseOf(source))))
                         .findFirst()
                         .map(JobRecord::endedMicros)
                         .orElse(0L),
@@ -66,7 +75,7 @@ record WalJobRules(
 
     boolean isDue(Epoch epoch, Instant now) {
         if (jobs.isEmpty()) {
-            return true;
+            return lastBackupMicros > 0 && !backupRuns; // it would fail for want of a base backup
         }
         JobRecord last = jobs.getFirst();
         if (open().isPresent() || backupRuns && pieces.isEmpty()) {
@@ -81,28 +90,43 @@ record WalJobRules(
     }
 
     private Duration pause(JobRecord last) {
+        long hourBefore = last.endedMicros() - TimeUnit.HOURS.toMicros(1);
+        if (jobs.size() >= MOST_PER_HOUR
+                && jobs.get(MOST_PER_HOUR - 1).openedMicros() > hourBefore) {
+            return THROTTLED;
+        }
         if (last.workMillis() >= FULL_LENGTH.toMillis()) {
             return Duration.ZERO;
         }
         if (last.state() == JobState.COMPLETE || last.state() == JobState.CANCELLED) {
             return AFTER_STOP;
         }
-        long brief =
-                jobs.stream()
-                        .takeWhile(job -> job.workMillis() < LONGEST_RETRY.toMillis())
-                        .takeWhile(job -> job.openedMicros() > lastBackupMicros)
-                        .limit(10)
-                        .count();
-        Duration pause = FIRST_RETRY.multipliedBy(1L << Math.max(0, brief - 1));
+        long failures =
+                jobs.stream().takeWhile(job -> job.state() == JobState.FAILED).limit(10).count();
+        Duration pause = FIRST_RETRY.multipliedBy(1L << Math.max(0, failures - 1));
         return pause.compareTo(LONGEST_RETRY) < 0 ? pause : LONGEST_RETRY;
     }
 
-    /** Why the newest job that has ended has failed. */
-    Optional<JobRecord> failed() {
+    /** Why nothing is shipped while no job reports; empty where the next one is about to. */
+    Optional<String> obstacle() {
+        if (jobs.isEmpty()) {
+            return lastBackupMicros > 0
+                    ? Optional.empty()
+                    : Optional.of("it waits for a base backup. Back up this client");
+        }
         return jobs.stream()
                 .filter(job -> job.state() != JobState.OPEN)
                 .findFirst()
-                .filter(job -> job.state() == JobState.FAILED);
+                .flatMap(job ->
+                        switch (job.state()) {
+                            case FAILED -> Optional.of(job.message());
+                            case COMPLETE_WITH_WARNINGS ->
+                                    Optional.of(
+                                            "job "
+                                                    + job.id()
+                                                    + " has ended with a warning, as when the server stops");
+                            default -> Optional.empty();
+                        });
     }
 
     /** The newest moment that a catalogued backup restores. */

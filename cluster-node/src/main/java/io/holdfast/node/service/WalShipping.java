@@ -203,10 +203,9 @@ public final class WalShipping {
         Double stored = age(live, WalProgress::storedUntil, rules.coveredUntil(false));
         Optional<String> problem =
                 lookup.unbacked(client, lookup.state().epoch().site())
+                        .or(() -> rules.obstacle().filter(_ -> live.isEmpty()))
                         .or(() ->
-                                rules.failed().filter(_ -> live.isEmpty()).map(JobRecord::message))
-                        .or(() ->
-                                Optional.of("its job stores nothing")
+                                Optional.of("no job has stored any for minutes")
                                         .filter(_ -> stored != null && stored > LATE.toSeconds()));
         return new ClientView.Wal(
                 WalSource.baseOf(source),
@@ -248,7 +247,7 @@ public final class WalShipping {
                 new Need(
                         "wal-stopped",
                         "client " + client,
-                        "The WAL of %s on client %s is not being shipped, and its slot keeps it on the database's disk up to max_slot_wal_keep_size: %s"
+                        "The WAL of %s on client %s is not being shipped, and a slot keeps it on the database's disk up to max_slot_wal_keep_size: %s"
                                 .formatted(wal.source(), client, wal.problem()),
                         "holdfast jobs --client " + client));
     }

@@ -67,7 +67,21 @@ class WalJobRulesTest {
     }
 
     @Test
-    void aServerThatIsDownIsTriedEveryFiveMinutesInTheEnd() {
+    void earlierShortJobsDelayNoRetry() {
+        for (int i = 0; i < 8; i++) {
+            cluster.complete(open());
+        }
+        fail(open());
+
+        cluster.pass(Duration.ofSeconds(6));
+
+        assertThat(isDue()).isTrue();
+    }
+
+    @Test
+    void aServerThatIsDownIsTriedEachMinuteAndThenLessOften() {
+        assertThat(isDue()).as("without a base backup").isFalse();
+        fail(open());
         for (int step = 0; step < 360; step++) {
             cluster.pass(Duration.ofSeconds(10));
             if (isDue()) {
@@ -75,8 +89,8 @@ class WalJobRulesTest {
             }
         }
 
-        assertThat(rules().jobs()).hasSizeBetween(15, 20);
+        assertThat(rules().jobs()).hasSizeBetween(31, 40);
         assertThat(rules().cutOff()).isPresent();
-        assertThat(rules().failed().orElseThrow().message()).isEqualTo("no server");
+        assertThat(rules().obstacle()).contains("no server");
     }
 }
