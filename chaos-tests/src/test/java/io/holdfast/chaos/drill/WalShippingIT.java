@@ -168,6 +168,18 @@ class WalShippingIT {
 
         assertThat(cluster.holdfast.say("upgrade", "--check").out())
                 .doesNotContain("Jobs are running");
+        cluster.says(
+                1,
+                "restore",
+                SOURCE,
+                "--until",
+                "latest",
+                "--dry-run",
+                "--target",
+                "pgbase:///nowhere");
+        assertThat(walJobs().getFirst().state())
+                .as("after a dry run")
+                .isEqualTo(JobView.State.OPEN);
         assertThat(namesAt(first)).isEqualTo("a");
         assertThat(namesAt(afterLastCommit)).isEqualTo("a b");
         assertThat(

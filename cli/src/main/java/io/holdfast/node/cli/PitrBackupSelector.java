@@ -26,7 +26,8 @@ final class PitrBackupSelector {
      * @param text as for {@link BackupSelection}; a piece that is named by its id is taken as it is
      * @param until empty for the newest moment of shipped WAL
      */
-    static BackupSelection find(ClusterClient cluster, String text, Optional<Instant> until)
+    static BackupSelection find(
+            ClusterClient cluster, String text, Optional<Instant> until, boolean dryRun)
             throws InterruptedException {
         BackupSelection newest = BackupSelection.find(cluster, text, null);
         Source source =
@@ -44,7 +45,9 @@ final class PitrBackupSelector {
         Optional<WalBackupSelector> wal =
                 Optional.of(source.toString())
                         .filter(WalSource::isBase)
-                        .map(base -> new WalBackupSelector(cluster, newest.piece().client(), base));
+                        .map(base ->
+                                new WalBackupSelector(
+                                        cluster, newest.piece().client(), base, dryRun));
         Optional<BackupSelection> shipped =
                 wal.isEmpty() ? Optional.empty() : wal.get().find(until);
         if (until.isEmpty()) {
@@ -74,6 +77,13 @@ final class PitrBackupSelector {
                                     CliFormat.time(Moment.of(walEnd.get().toEpochMilli() * 1000))),
                     "To restore all of it, give --until latest.");
         }
+        wal.flatMap(WalBackupSelector::earliest)
+                .filter(moment::isBefore)
+                .ifPresent(first ->
+                        cluster.note(
+                                "The shipped WAL restores nothing before "
+                                        + CliFormat.time(Moment.of(first.toEpochMilli() * 1000))
+                                        + "."));
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
         List<BackupSelection> all =
                 BackupSelection.having(cluster, newest.piece().client(), source.toString());

@@ -218,7 +218,7 @@ final class RestoreCommand extends ApiCommand {
     private BackupSelection select(ClusterClient cluster, @Nullable Instant moment)
             throws InterruptedException {
         if (until != null) {
-            return PitrBackupSelector.find(cluster, what, Optional.ofNullable(moment));
+            return PitrBackupSelector.find(cluster, what, Optional.ofNullable(moment), dryRun);
         }
         return lastClean
                 ? BackupSelection.lastClean(cluster, what, at)

@@ -25,9 +25,11 @@ final class WalBackupSelector {
     private final ClusterClient cluster;
     private final UUID client;
     private final String source;
+    private final boolean dryRun;
 
     /** @param base as {@code pgbase://main} */
-    WalBackupSelector(ClusterClient cluster, UUID client, String base) {
+    WalBackupSelector(ClusterClient cluster, UUID client, String base, boolean dryRun) {
+        this.dryRun = dryRun;
         this.cluster = cluster;
         this.client = client;
         this.source = WalSource.of(base);
@@ -50,6 +52,14 @@ final class WalBackupSelector {
 
     Optional<BackupSelection> newest() {
         return all().stream().findFirst();
+    }
+
+    /** The earliest moment of all listed backups. */
+    Optional<Instant> earliest() {
+        return all().stream()
+                .flatMap(backup -> coverage(backup).stream())
+                .map(WalSource.Coverage::from)
+                .min(Instant::compareTo);
     }
 
     private List<BackupSelection> all() {
@@ -78,6 +88,20 @@ final class WalBackupSelector {
         // Ending it pauses the shipping, so that is not done for a moment long before it.
         Instant oldest = instant(job.started()).minus(Duration.ofHours(1));
         if (job.state() == JobView.State.OPEN && moment.filter(oldest::isAfter).isEmpty()) {
+            if (dryRun) {
+                String real =
+                        "A real restore first ends job "
+                                + job.id()
+                                + ", to get the WAL that it has stored.";
+                if (moment.isPresent() || newest().isEmpty()) {
+                    throw new CliException(
+                            ExitCode.FAILED,
+                            "No listed backup has that moment yet, so it cannot be previewed.",
+                            real);
+                }
+                cluster.note(real);
+                return;
+            }
             cluster.note("Ending job " + job.id() + ", to restore the WAL that it has stored.");
             var _ = cluster.write(api -> api.cancelJob(job.id()));
             awaitAdoption(awaitEnd(job));
