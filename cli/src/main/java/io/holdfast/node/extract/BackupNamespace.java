@@ -8,6 +8,7 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.TextNames;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.standard.WalSource;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
@@ -89,6 +90,7 @@ public final class BackupNamespace {
             if (!client.items().containsKey(LATEST)
                     || (backup.lacks().isEmpty()
                             && !backup.optional().containsKey("partial")
+                            && !WalSource.isType(backup.type())
                             && !backup.ending())) {
                 client.items().put(LATEST, new Link(time(backup), name));
             }
