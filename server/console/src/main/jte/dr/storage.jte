@@ -14,9 +14,9 @@
   <header><h2 id="stores-title">Stores</h2>
     @if(maintains)<div class="row" id="verify">@template.kit.cli("holdfast verify --heal")<a class="btn ${model.has("damage") ? "primary" : ""}" href="/do/verify?heal=true&amp;back=/storage">@template.kit.i("check")Verify and repair …</a></div>@endif</header>
   <table>
-    <thead><tr><th>Store</th><th class="num">On disk</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Forecast</th></tr></thead>
+    <thead><tr><th>Store</th><th class="num">Stored</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Forecast</th></tr></thead>
     <tbody>@for(var store : model.stores())
-      <tr><td><b>${store.site()}</b><small class="nowrap">${store.endpoint()}</small></td>
+      <tr><td><b>${store.site()}</b><small class="nowrap">${store.endpoint()}</small>@if(store.bucket() != null)<small>in ${store.bucket().words()}</small>@endif</td>
         @if(store.reachable())
           !{long percent = Math.round(100.0 * store.packBytes() / Math.max(1, store.packBytes() + store.freeBytes()));}
           <td class="num">${Sizes.of(store.packBytes())}</td><td class="num">${Sizes.of(store.freeBytes())}</td>

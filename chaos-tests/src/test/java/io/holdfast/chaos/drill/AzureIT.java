@@ -36,6 +36,9 @@ class AzureIT {
             UUID piece = cluster.backup();
 
             cluster.awaitStatus(s -> s.unprotectedPieces() == 0 && s.replication().equals("SYNC"));
+            cluster.await(
+                    () -> cluster.holdfast.say("status"),
+                    said -> said.out().contains("keeps its packs in " + LOCATION));
             List<String> extract =
                     new ArrayList<>(
                             List.of(

@@ -199,6 +199,15 @@ final class StatusCommand extends ApiCommand {
         if (!stores.isEmpty()) {
             text.append('\n').append(stores);
         }
+        for (StatusView.Store store : s.stores()) {
+            StatusView.Bucket bucket = store.bucket();
+            if (bucket != null) {
+                text.append(store.endpoint())
+                        .append(" keeps its packs in ")
+                        .append(bucket.words())
+                        .append('\n');
+            }
+        }
         CliFormat.Table catalogs =
                 new CliFormat.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">BACKUPS");
         for (StatusView.CatalogState c : s.catalogs()) {

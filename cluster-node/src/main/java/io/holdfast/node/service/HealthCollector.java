@@ -282,6 +282,19 @@ public final class HealthCollector {
                 there.size() == 1 ? Optional.of(there.getFirst()) : Optional.empty());
     }
 
+    /** The bucket of the store at a host, as its node has last reported it. */
+    Optional<HostHealthReport.BucketState> bucketAt(String host) {
+        Optional<String> node = mbr.get().nodeAt(host).map(NodeAddress::id);
+        return node.equals(Optional.of(self))
+                ? machine.get().bucket()
+                : watch.all().stream()
+                        .filter(seen ->
+                                seen.reachable() && node.equals(Optional.of(seen.node().id())))
+                        .flatMap(seen -> seen.description().stream())
+                        .findFirst()
+                        .flatMap(said -> said.machine().bucket());
+    }
+
     /** Every node's disks, clock and certificates, and whether it is there. */
     private void machines(List<Fact> facts, ClusterState state) {
         HostHealthReport own = machine.get();

@@ -367,7 +367,16 @@ public final class StatusService {
         }
         PoolGridStatus grids =
                 PoolGridStatus.ask(lookup.state(), peers, Duration.ofMillis(ASK_MILLIS), asking);
-        return ask(questions).stream().map(grids::shown).toList();
+        return ask(questions).stream().map(grids::shown).map(this::withBucket).toList();
+    }
+
+    private StatusView.Store withBucket(StatusView.Store store) {
+        return collector
+                .bucketAt(Endpoint.parse(store.endpoint()).host())
+                .map(bucket ->
+                        store.inBucket(
+                                new StatusView.Bucket(bucket.location(), bucket.waitingBytes())))
+                .orElse(store);
     }
 
     private StatusView.Store store(Site where, Endpoint endpoint) {

@@ -250,6 +250,7 @@ public record StatusView(
      * @param streams backups that it takes at once; -1 when unknown
      * @param inGrid whether it is known to be in its pool's grid; null outside a pool
      * @param tasks of its pool that run on it now; null outside a pool, or when unknown
+     * @param bucket where its packs are kept, if not on its disk; null also when its node does not answer
      */
     public record Store(
             String site,
@@ -260,7 +261,31 @@ public record StatusView(
             long freeBytes,
             int streams,
             @Nullable Boolean inGrid,
-            @Nullable List<Task> tasks) {
+            @Nullable List<Task> tasks,
+            @Nullable Bucket bucket) {
+        /** On a disk. */
+        public Store(
+                String site,
+                String endpoint,
+                boolean reachable,
+                long packBytes,
+                long chunks,
+                long freeBytes,
+                int streams,
+                @Nullable Boolean inGrid,
+                @Nullable List<Task> tasks) {
+            this(
+                    site, endpoint, reachable, packBytes, chunks, freeBytes, streams, inGrid, tasks,
+                    null);
+        }
+
+        /** The same, with its packs in a bucket. */
+        public Store inBucket(Bucket where) {
+            return new Store(
+                    site, endpoint, reachable, packBytes, chunks, freeBytes, streams, inGrid, tasks,
+                    where);
+        }
+
         /** Outside a pool. */
         public Store(
                 String site,
@@ -288,7 +313,21 @@ public record StatusView(
         public Store inPool(boolean isInGrid, @Nullable List<Task> running) {
             return new Store(
                     site, endpoint, reachable, packBytes, chunks, freeBytes, streams, isInGrid,
-                    running);
+                    running, bucket);
+        }
+    }
+
+    /**
+     * The bucket or container of a store.
+     *
+     * @param location as {@code s3://BUCKET/PREFIX} or {@code azure://ACCOUNT/CONTAINER/PREFIX}
+     * @param waitingBytes in packs that are only on the node's disk so far
+     */
+    public record Bucket(String location, long waitingBytes) {
+        /** For display. */
+        public String words() {
+            return location
+                    + (waitingBytes == 0 ? "" : ", " + Sizes.of(waitingBytes) + " still to upload");
         }
     }
 
