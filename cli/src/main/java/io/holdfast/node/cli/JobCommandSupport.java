@@ -323,7 +323,9 @@ final class JobCommandSupport {
                     text,
                     "bytes",
                     CliFormat.bytes(p.bytesRead())
-                            + (isDryRun(job) ? " read, none written" : " restored"));
+                            + (isDryRun(job)
+                                    ? " read, none written"
+                                    : job.state() == JobView.State.FAILED ? " read" : " restored"));
         }
         Long first = p.firstByteMillis();
         line(

@@ -98,7 +98,7 @@ public record ClientView(
             if (storedSeconds == null) {
                 return "none is stored" + (problem == null ? " yet" : ": " + problem);
             }
-            return "losing the machine would cost "
+            return "losing the machine would cost at most "
                     + span(storedSeconds)
                     + (protectedSeconds == null
                             ? "; none is known to be at another site"

@@ -321,7 +321,7 @@ final class NamedSourcePlanner {
         return dumps.stream()
                 .findFirst()
                 .map(first ->
-                        "This has %s of %s. To load the dump: %s"
+                        "This has %s of %s. To restore it by its own method: %s"
                                 .formatted(
                                         leftOut ? "nothing" : "only the dump's files",
                                         AgentReportTruncator.line(String.join(", ", dumps)),

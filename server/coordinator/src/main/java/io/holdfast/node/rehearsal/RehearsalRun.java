@@ -429,7 +429,7 @@ final class RehearsalRun {
     private RehearsalView.Sample sample(
             RehearsalSandbox sandbox, StateQueries lookup, RequestContext context, CatalogRow row)
             throws IOException, InterruptedException {
-        String why = "no agent that holds its key answers";
+        String why = "its client has no stand-in that answers";
         for (Client holder : holders(lookup, row)) {
             try {
                 return restored(sandbox, lookup, context, row, holder);

@@ -482,7 +482,7 @@ public final class ApiViewFactory {
             ClusterState state, List<EpochRecord> epochs, EpochRecord forced) {
         int at = epochs.indexOf(forced);
         return state.jobs().stream()
-                .filter(JobRecord::recovered)
+                .filter(j -> j.recovered() && !j.isLog())
                 .filter(j ->
                         at == 0 || j.epoch().compareTo(epochs.get(at - 1).change().epoch()) >= 0)
                 .toList();

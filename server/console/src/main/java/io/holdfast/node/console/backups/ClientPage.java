@@ -19,6 +19,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.WalSource;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
 import io.holdfast.web.model.RestorePointChoices;
@@ -164,6 +165,19 @@ public record ClientPage(
                         need.kind().matches("suspect-backup|bad-backup")
                                 && need.subject().equals("client " + resource.name()))
                 .findFirst();
+    }
+
+    /** The moments that a backup of shipped WAL restores. */
+    public String walRange(PieceView point) {
+        return WalSource.Coverage.parse(point.optional().getOrDefault(WalSource.COVERS, ""))
+                .map(range ->
+                        "any moment from %s to %s"
+                                .formatted(
+                                        PageFormat.exact(
+                                                Moment.of(range.from().toEpochMilli() * 1000)),
+                                        PageFormat.exact(
+                                                Moment.of(range.until().toEpochMilli() * 1000))))
+                .orElse("WAL");
     }
 
     /** A point's new data and changed files, as far as they are known. */
