@@ -5,6 +5,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.holdfast.agent.proto.v1.DialInGrpc;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.server.ServedCluster;
@@ -35,6 +36,9 @@ final class RequestTargets {
     private static final long PATIENCE_SECONDS = 30;
     private static final Set<Integer> REASONS = Set.of(503, 504);
     private static final String ID = "01980f2c-0000-7000-8000-000000000001";
+
+    /** This call lasts as long as its agent runs, so its first event is its answer. */
+    private static final String STAYS_OPEN = DialInGrpc.getAttachMethod().getFullMethodName();
 
     /** All fields that any body has. */
     private static final String BODY =
@@ -161,7 +165,12 @@ final class RequestTargets {
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(Object message) {
-                        sent.request(1);
+                        if (call.method().getFullMethodName().equals(STAYS_OPEN)) {
+                            answer.complete(new Answer(Status.OK, Optional.empty()));
+                            sent.cancel("answered", null);
+                        } else {
+                            sent.request(1);
+                        }
                     }
 
                     @Override
