@@ -16,7 +16,7 @@ image:
 service:
   type: ClusterIP # LoadBalancer, for anybody outside. TLS must pass untouched
   annotations: {}
-  ports: {rest: 8443, console: 8444, join: 8445, raft: 9871, site: 9872, catalog: 9873, storage: 6543, dr-storage: 3456}
+  ports: {rest: 8443, console: 8444, join: 8445, roaming: 8446, raft: 9871, site: 9872, catalog: 9873, storage: 6543, dr-storage: 3456}
 
 # For a bucket without a key file. On EKS, annotate it with eks.amazonaws.com/role-arn.
 serviceAccount:
