@@ -72,9 +72,7 @@ final class PitrBackupSelector {
             throw new CliException(
                     ExitCode.FAILED,
                     "The stored WAL of %s ends at %s; nothing was restored."
-                            .formatted(
-                                    source,
-                                    CliFormat.time(Moment.of(walEnd.get().toEpochMilli() * 1000))),
+                            .formatted(source, CliFormat.time(Moment.at(walEnd.get()))),
                     "To restore all of it, give --until latest.");
         }
         wal.flatMap(WalBackupSelector::earliest)
@@ -82,7 +80,7 @@ final class PitrBackupSelector {
                 .ifPresent(first ->
                         cluster.note(
                                 "The shipped WAL restores nothing before "
-                                        + CliFormat.time(Moment.of(first.toEpochMilli() * 1000))
+                                        + CliFormat.time(Moment.at(first))
                                         + "."));
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
         List<BackupSelection> all =

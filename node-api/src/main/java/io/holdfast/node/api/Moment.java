@@ -25,6 +25,11 @@ public record Moment(String iso, long micros) {
         return new Moment(ISO.format(Instant.EPOCH.plus(micros, ChronoUnit.MICROS)), micros);
     }
 
+    /** The moment of an instant, to the microsecond. */
+    public static Moment at(Instant instant) {
+        return of(ChronoUnit.MICROS.between(Instant.EPOCH, instant));
+    }
+
     /**
      * Whether a timestamp is in the future, because a clock was wrong when it was written. Callers must not schedule from it, or
      * nothing would happen until then.

@@ -173,10 +173,8 @@ public record ClientPage(
                 .map(range ->
                         "any moment from %s to %s"
                                 .formatted(
-                                        PageFormat.exact(
-                                                Moment.of(range.from().toEpochMilli() * 1000)),
-                                        PageFormat.exact(
-                                                Moment.of(range.until().toEpochMilli() * 1000))))
+                                        PageFormat.exact(Moment.at(range.from())),
+                                        PageFormat.exact(Moment.at(range.until()))))
                 .orElse("WAL");
     }
 
