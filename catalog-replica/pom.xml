@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>catalog-replica</artifactId>
   <description>SQL catalogs and the combined DR catalog: the one home of Micronaut Data and MariaDB</description>

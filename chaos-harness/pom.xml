@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>chaos-harness</artifactId>
   <description>The Jepsen-style harness behind ops/chaos: workloads, faults, checkers and planted bugs. Never shipped.</description>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>chaos-tests</artifactId>
   <description>Drives a whole cluster from outside: the drill, fault injection, integration tests</description>
@@ -62,6 +62,8 @@
   </dependencies>
 
   <build>
+    <!-- Scripts name this jar, so it has no version. -->
+    <finalName>${project.artifactId}</finalName>
     <plugins>
       <plugin>
         <!-- Tests with real processes run the jars that ./holdfast runs. -->

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>cluster-node</artifactId>
   <description>The server program: wiring, API services, access control, audit log, recovery</description>
@@ -53,6 +53,8 @@
   </dependencies>
 
   <build>
+    <!-- Scripts name this jar, so it has no version. -->
+    <finalName>${project.artifactId}</finalName>
     <plugins>
       <plugin>
         <!-- What ./holdfast puts on the class path beside this module's own jar. -->

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>owner-portal</artifactId>
   <description>The data owners' portal: a web server that asks the cluster as whoever is signed in, and keeps statistics</description>
@@ -38,6 +38,8 @@
   </dependencies>
 
   <build>
+    <!-- Scripts name this jar, so it has no version. -->
+    <finalName>${project.artifactId}</finalName>
     <plugins>
       <plugin>
         <!-- jte compiles one folder: this module's templates and the web kit's are copied into it. -->

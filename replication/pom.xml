@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>replication</artifactId>
   <description>Raft group of MBR and resource DB, shipping of chunks: the one home of Ratis</description>

@@ -13,8 +13,8 @@ public record Release(int major, int minor, int patch) implements Comparable<Rel
     private static final Pattern FORM =
             Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
 
-    /** Of this program. It stands nowhere else: packages, images and charts ask the program. */
-    public static final Release CURRENT = new Release(0, 3, 0);
+    /** This program's version, and the POMs' {@code revision}. Packages, images and charts ask the program. */
+    public static final Release CURRENT = new Release(0, 4, 0);
 
     /** The oldest one that can be in one cluster with this program. Stored data of older ones opens, too. */
     public static final Release OLDEST_PEER = new Release(0, 2, 0);

@@ -102,11 +102,11 @@ public record AotCaches(Path home) {
     }
 
     private Path nodeJar() {
-        return home.resolve("cluster-node/target/cluster-node-0.1.0-SNAPSHOT.jar");
+        return home.resolve("cluster-node/target/cluster-node.jar");
     }
 
     private Path drillJar() {
-        return home.resolve("chaos-tests/target/chaos-tests-0.1.0-SNAPSHOT.jar");
+        return home.resolve("chaos-tests/target/chaos-tests.jar");
     }
 
     private Path lib() {
