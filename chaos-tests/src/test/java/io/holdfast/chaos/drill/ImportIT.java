@@ -189,6 +189,16 @@ class ImportIT {
                                 6,
                                 "mkdir -p o/in; echo 1 >o/in/a; echo 2 >o/out; tar -PcC o/in a ../out | import tar - --client odd --time 2025-01-01"))
                 .contains("../out: its path has '..'", "/a imported in part");
+        for (String read :
+                List.of(
+                        "extract odd --target odd-1",
+                        "cat odd --archive tar >/dev/null",
+                        "restore odd --to crit --target $PWD/odd-2")) {
+            assertThat(sh(6, "holdfast " + read + " --passphrase-file passphrase"))
+                    .contains("The backup is incomplete at /../out");
+        }
+        assertThat(sh(0, "holdfast cat odd:/a --passphrase-file passphrase"))
+                .doesNotContain("incomplete");
         assertThat(sh(6, "tar -cf o.tar o; import tar - --client odd --time 2025-01-01 <o.tar"))
                 .contains("this one was not read");
         assertThat(cluster.says(0, "client", "list"))

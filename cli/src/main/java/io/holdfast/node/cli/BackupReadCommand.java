@@ -1,7 +1,16 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.agent.piece.OmissionReport;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.CatalogOmissions;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +56,37 @@ abstract class BackupReadCommand implements Callable<Integer> {
         BackupSelection choice = backups.source().find(text, at);
         choice.tell(output);
         return choice;
+    }
+
+    /**
+     * Prints what a backup lacks, by its manifest and its catalog row.
+     *
+     * @param paths those that are read, below the backup's root; none for all
+     * @return the number of warnings
+     */
+    static int warnOfOmissions(
+            PieceView backup, PieceReader piece, List<String> paths, CommandOutput output)
+            throws IOException {
+        OmissionReport report = OmissionReport.of(piece, paths);
+        List<String> warnings = new ArrayList<>(report.lines());
+        for (String lost : backup.lacks()) {
+            String at = Source.path(lost);
+            if (paths.isEmpty()
+                    || paths.stream()
+                            .map(path -> BackupSelection.join(backup.root(), path))
+                            .anyMatch(path ->
+                                    ClientResource.isIn(path, at)
+                                            || ClientResource.isIn(at, path))) {
+                warnings.add("The backup lacks " + lost + ", or most of it");
+            }
+        }
+        if (report.recorded() == 0) {
+            CatalogOmissions counted = new CatalogOmissions(backup.type(), backup.optional());
+            counted.warning().ifPresent(warnings::add);
+            counted.note().ifPresent(output::note);
+        }
+        warnings.forEach(warning -> output.note("warning: " + LogSanitizer.of(warning)));
+        return warnings.size();
     }
 
     /** The chosen path is not in its backup. */

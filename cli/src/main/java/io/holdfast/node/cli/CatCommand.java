@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.agent.piece.OmissionReport;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.FileContent;
 import io.holdfast.chunk.ManifestEntry;
@@ -35,7 +36,7 @@ import picocli.CommandLine.Parameters;
         name = "cat",
         description = {
             "Print a backed-up file, or a folder as tar or zip.",
-            "It needs the passphrase, and no agent. Exit code 6: the archive lacks some entries; they are listed."
+            "It needs the passphrase, and no agent. Exit code 6: the backup or the archive lacks something, which is listed."
         },
         footer = {
             "",
@@ -92,10 +93,17 @@ final class CatCommand extends BackupReadCommand {
     int run(BackupReader backups, CommandOutput output) throws IOException {
         BackupSelection choice = choose(backups, what, at, output);
         PieceReader piece = backups.open(choice.piece());
+        List<String> paths = choice.within(List.of());
+        int omissions = warnOfOmissions(choice.piece(), piece, paths, output);
         ManifestEntry entry = piece.entry(choice.path()).orElseThrow(() -> notInBackup(choice));
+        // A file that is in the backup is whole, whatever the catalog says of others.
+        boolean whole =
+                archive == null
+                        ? OmissionReport.of(piece, paths).omissions().isEmpty()
+                        : omissions == 0;
         if (output.isJson()) {
             output.result(printed(piece, entry, choice), "");
-            return ExitCode.DONE;
+            return whole ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
         // Unlike System.out, this stream reports a full disk.
         OutputStream out =
@@ -115,7 +123,7 @@ final class CatCommand extends BackupReadCommand {
                                 output);
             }
             out.flush();
-            return code;
+            return whole ? code : ExitCode.INCOMPLETE;
         } catch (StoreException e) {
             throw new CliException(
                     ExitCode.FAILED,

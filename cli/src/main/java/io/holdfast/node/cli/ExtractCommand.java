@@ -3,6 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.files.RestoreJob;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.node.api.Counts;
 import io.holdfast.standard.Letters;
@@ -85,7 +86,9 @@ final class ExtractCommand extends BackupReadCommand {
     int run(BackupReader backups, CommandOutput output) throws Exception {
         BackupSelection choice = choose(backups, what, at, output);
         BackupReader.Unlocked backup = backups.unlock(choice.piece());
-        if (backups.open(choice.piece()).entry(choice.path()).isEmpty()) {
+        PieceReader piece = backups.open(choice.piece());
+        int omissions = warnOfOmissions(choice.piece(), piece, choice.within(include), output);
+        if (piece.entry(choice.path()).isEmpty()) {
             throw notInBackup(choice);
         }
         Path folder = target.toAbsolutePath().normalize();
@@ -111,7 +114,7 @@ final class ExtractCommand extends BackupReadCommand {
                         done.bytes(),
                         done.kept(),
                         done.errors(),
-                        done.warnings()),
+                        done.warnings() + omissions),
                 "Extracted %s (%s of data) to %s%s%s."
                         .formatted(
                                 Counts.of(done.files(), "file"),
@@ -129,7 +132,7 @@ final class ExtractCommand extends BackupReadCommand {
                                                 + ", listed above"));
         return done.errors() > 0
                 ? ExitCode.FAILED
-                : done.warnings() > 0 ? ExitCode.INCOMPLETE : ExitCode.DONE;
+                : done.warnings() + omissions > 0 ? ExitCode.INCOMPLETE : ExitCode.DONE;
     }
 
     private static RestoreJob.Result restore(

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.extract.BackupNamespace;
@@ -74,9 +75,22 @@ final class MountCommand extends BackupReadCommand {
         }
         var _ = backups.unlock(shown.getFirst()); // asks for the passphrase now, and checks it
         Path absolute = folder.toRealPath();
+        BackupNamespace.Opener opener =
+                backup -> {
+                    PieceReader piece = backups.open(backup);
+                    if (warnOfOmissions(backup, piece, List.of(), output) > 0) {
+                        output.note(
+                                "That is the backup of "
+                                        + backup.clientName()
+                                        + " of "
+                                        + CliFormat.time(backup.backupTime())
+                                        + ".");
+                    }
+                    return piece;
+                };
         try (FuseFileSystem files =
                 new FuseFileSystem(
-                        new BackupNamespace(shown, Instant.now(), backups::open), output::note)) {
+                        new BackupNamespace(shown, Instant.now(), opener), output::note)) {
             Runtime.getRuntime().addShutdownHook(new Thread(files::close, "unmount"));
             files.mount(absolute, library(), allowOther);
             output.result(

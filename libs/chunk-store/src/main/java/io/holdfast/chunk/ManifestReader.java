@@ -164,6 +164,17 @@ public final class ManifestReader {
         return top;
     }
 
+    /** What a root node says about its backup. */
+    public RootNotes notes(Reference root) throws IOException {
+        Node node = node(root).body();
+        return new RootNotes(
+                node.getOmissionsList().stream()
+                        .map(stored ->
+                                Omission.of(stored.getPath().toByteArray(), stored.getReason()))
+                        .toList(),
+                List.copyOf(node.getTreeMethodsList()));
+    }
+
     /** Checks one node of any kind, with its entries, and gives all that it names. Reads no other node. */
     public List<Reference> children(Reference node) throws IOException {
         Read read = node(node);

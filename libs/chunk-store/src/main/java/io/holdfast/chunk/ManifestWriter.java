@@ -92,7 +92,7 @@ public final class ManifestWriter {
             }
             previous = entry.name();
         }
-        return entries(sortedEntries);
+        return entries(sortedEntries, Node.getDefaultInstance());
     }
 
     /**
@@ -128,10 +128,21 @@ public final class ManifestWriter {
      * @param top a directory (or a file); its name must be empty
      */
     public Reference root(ManifestEntry top) throws IOException {
+        return root(top, RootNotes.NONE);
+    }
+
+    /** Writes the root of a piece, with notes of up to 1 MiB. */
+    public Reference root(ManifestEntry top, RootNotes notes) throws IOException {
         if (top.name().length != 0) {
             throw new IllegalArgumentException("The root of a piece has an empty name, not " + top);
         }
-        return entries(List.of(top));
+        Node.Builder root = Node.newBuilder().addAllTreeMethods(notes.treeMethods());
+        for (Omission omission : notes.omissions()) {
+            root.addOmissionsBuilder()
+                    .setPath(ByteString.copyFrom(omission.pathBytes()))
+                    .setReason(omission.reason());
+        }
+        return entries(List.of(top), root.build());
     }
 
     /**
@@ -201,7 +212,8 @@ public final class ManifestWriter {
         return lengths.contains(0) ? List.of() : lengths;
     }
 
-    private Reference entries(List<ManifestEntry> entries) throws IOException {
+    /** @param template the other fields of each directory node */
+    private Reference entries(List<ManifestEntry> entries, Node template) throws IOException {
         List<Written> parts = new ArrayList<>();
         Directory.Builder part = Directory.newBuilder();
         Children children = new Children();
@@ -224,7 +236,7 @@ public final class ManifestWriter {
             if (part.getEntriesCount() > 0
                     && (bytes + entryBytes > limits.nodeBytes
                             || children.size() + named > limits.partMax)) {
-                parts.add(flush(part, children));
+                parts.add(flush(template, part, children));
                 children = new Children();
                 bytes = 0;
             }
@@ -244,24 +256,25 @@ public final class ManifestWriter {
             bytes += entryBytes;
             if (part.getEntriesCount() >= limits.partMin
                     && (hash(entry.name()) & limits.partMask) == 0) {
-                parts.add(flush(part, children));
+                parts.add(flush(template, part, children));
                 children = new Children();
                 bytes = 0;
             }
         }
         if (parts.isEmpty() || part.getEntriesCount() > 0) {
-            parts.add(flush(part, children));
+            parts.add(flush(template, part, children));
         }
         return index(parts, true);
     }
 
     /** Puts a part of a directory and empties the builder. */
-    private Written flush(Directory.Builder part, Children children) throws IOException {
+    private Written flush(Node template, Directory.Builder part, Children children)
+            throws IOException {
         ByteString firstName =
                 part.getEntriesCount() == 0 ? ByteString.EMPTY : part.getEntries(0).getName();
         Written written =
                 new Written(
-                        put(Node.newBuilder().setDirectory(part), children),
+                        put(template.toBuilder().setDirectory(part), children),
                         part.getEntriesCount(),
                         0,
                         firstName);

@@ -7,6 +7,7 @@ import io.holdfast.agent.files.RestoreSpaceBudget;
 import io.holdfast.agent.files.RestoreVerifier;
 import io.holdfast.agent.files.VolumeMethod;
 import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.OmissionReportingRestore;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.proto.v1.ChildTask;
@@ -123,7 +124,8 @@ public final class ChildMain {
         if (method instanceof StreamMethod && output.location().startsWith("/")) {
             RestoreSpaceBudget.keep(output.location(), monitor);
         }
-        return method.target(
+        return new OmissionReportingRestore(
+                        method,
                         new Method.Restore(
                                 output,
                                 WireCodec.uuid(what.getJob(), "job id"),

@@ -3,6 +3,7 @@ package io.holdfast.agent.service;
 import io.holdfast.agent.child.ChildProcessJobRunner;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
+import io.holdfast.agent.method.OmissionReportingRestore;
 import io.holdfast.agent.orders.ReadGrantCrypto;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
@@ -200,7 +201,7 @@ final class JobTaskFactory {
                         restore,
                         what.hasGrant()
                                 ? children.restore(method, methods.packageOf(method), restore)
-                                : method.target(restore));
+                                : new OmissionReportingRestore(method, restore));
         TicketBody ticket = JobTickets.read(order.getTicket());
         long orderNanos = System.nanoTime();
         JobTask work =

@@ -7,6 +7,7 @@ import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.orders.DownloadPermit;
 import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.OmissionReport;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.DownloadReply;
 import io.holdfast.chunk.ManifestEntry;
@@ -66,7 +67,7 @@ public final class DownloadWriter implements TreeDiff.Sink {
                             piece,
                             out,
                             entry.name().length > 0 ? entry.name() : "backup".getBytes(UTF_8))
-                    .write(entry);
+                    .write(entry, OmissionReport.of(piece, List.of(permit.path())).lines());
         } else {
             new FileContent(piece, entry).copyTo(out);
         }
@@ -74,7 +75,7 @@ public final class DownloadWriter implements TreeDiff.Sink {
     }
 
     /** After a failure the zip is not closed, so that no unpacker takes it for whole. */
-    private void write(ManifestEntry folder) throws IOException {
+    private void write(ManifestEntry folder, List<String> omissions) throws IOException {
         zip.setLevel(Deflater.BEST_SPEED);
         TreeDiff.walk(piece, folder, this);
         if (skipped > 0) {
@@ -86,6 +87,10 @@ public final class DownloadWriter implements TreeDiff.Sink {
                                     + String.join("\n", named)
                                     + (skipped > MOST_NAMED ? "\n...\n" : "\n"))
                             .getBytes(UTF_8));
+        }
+        if (!omissions.isEmpty()) {
+            zip.putNextEntry(new ZipEntry("NOT-IN-THE-BACKUP.txt"));
+            zip.write((String.join("\n", omissions) + "\n").getBytes(UTF_8));
         }
         zip.close();
     }

@@ -200,7 +200,9 @@ class StreamsIT extends DatabaseServers {
         Backup several = client.backup("exec://half", client.dir + "/files", "exec://good");
         assertThat(several.outcome().getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
         assertThat(several.outcome().getSourceFilesList()).containsExactly(-1L, 1L, 6L);
-        complete(client.restore(several, client.dir + "/as-files"));
+        Outcome asFiles = client.restore(several, client.dir + "/as-files").outcome;
+        assertThat(asFiles.getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(asFiles.getMessage()).contains("incomplete at /exec:/half", "tape broke");
         assertThat(client.sh("cd as-files; find . -type f | sort"))
                 .isEqualTo("./exec:/good/stream\n." + client.dir + "/files/a");
         assertThat(

@@ -68,6 +68,7 @@ public final class JobMonitor {
     private final AtomicInteger warnings = new AtomicInteger();
     private final AtomicInteger errors = new AtomicInteger();
     private final Log log;
+    private final OmissionRecorder omissions = new OmissionRecorder();
     private final EncryptedPaths encryptedPaths = new EncryptedPaths();
     private volatile Optional<PieceHeader> committedPiece = Optional.empty();
     private volatile String phase = FIRST_PHASE;
@@ -284,10 +285,30 @@ public final class JobMonitor {
         log(LogLine.Level.WARNING, path, message);
     }
 
-    /** Logs a warning about something that could not be backed up. */
+    /** As {@link #lacks(byte[], String)}, for a file, folder or disk that could not be backed up. Retention then keeps the last whole backup. */
     public void leaveOut(byte[] path, String message) {
         leftOut.increment();
+        lacks(path, message);
+    }
+
+    /**
+     * Warns of something that the backup lacks, and stores the warning in it. Every restore of that path repeats it.
+     *
+     * @param path below the piece's root; while a named source is dumped, below its folder
+     */
+    public void lacks(byte[] path, String message) {
+        omissions.add(path, brief(message));
         warning(path, message);
+    }
+
+    /** As {@link #lacks(byte[], String)}, about the source as a whole. */
+    public void lacks(String message) {
+        lacks(new byte[0], message);
+    }
+
+    /** What the backup lacks so far. */
+    public OmissionRecorder omissions() {
+        return omissions;
     }
 
     /** How often {@link #leaveOut} was called. */
@@ -360,9 +381,10 @@ public final class JobMonitor {
         bytesStored.add(sealedBytes);
     }
 
-    /** Sets {@link #leftOut()} to zero, before a backup reads its source again. */
+    /** Forgets all omissions, before a backup reads its sources again. */
     public void forgetLeftOut() {
         leftOut.reset();
+        omissions.clear();
     }
 
     /** The sum of {@link #countFile}. */

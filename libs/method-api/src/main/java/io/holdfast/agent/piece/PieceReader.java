@@ -8,6 +8,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.RootNotes;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.common.ErrorText;
@@ -107,6 +108,11 @@ public final class PieceReader implements AutoCloseable {
     /** The root entry of the backup. */
     public ManifestEntry root() throws IOException {
         return manifest.root(root);
+    }
+
+    /** What the manifest says about the backup. */
+    public RootNotes notes() throws IOException {
+        return manifest.notes(root);
     }
 
     /** What stands in a folder, in order of names; may throw {@code UncheckedIOException}. */

@@ -9,6 +9,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.RootNotes;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
@@ -25,10 +26,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +58,7 @@ public final class PieceWriter {
     private volatile List<Contents> beside = List.of();
     private volatile boolean hasTop;
     private volatile Map<String, String> fields = Map.of();
+    private final Set<String> treeMethods = new ConcurrentSkipListSet<>();
     private final List<Lane> lanes = new CopyOnWriteArrayList<>();
 
     /**
@@ -175,6 +179,7 @@ public final class PieceWriter {
     public Result write(Source source) throws IOException {
         monitor.session(storage);
         monitor.phase("send");
+        monitor.forgetLeftOut();
         try {
             beside = spec.beside().readInto(this, storage);
             Contents contents = withBeside(source.readInto(this));
@@ -182,7 +187,7 @@ public final class PieceWriter {
             parts.begun(() -> List.of(contents.top()));
             lanes.forEach(Lane::flush);
             Lane last = lanes.isEmpty() ? newLane() : lanes.getFirst();
-            Reference root = last.manifest.root(contents.top());
+            Reference root = last.manifest.root(contents.top(), rootNotes());
             last.sink.finish();
             monitor.phase("commit");
             storage.awaitDurable();
@@ -218,6 +223,15 @@ public final class PieceWriter {
         }
     }
 
+    /** Adds one of the {@link RootNotes#treeMethods}. */
+    public void addTreeMethod(String nameAndVersion) {
+        treeMethods.add(nameAndVersion);
+    }
+
+    private RootNotes rootNotes() {
+        return new RootNotes(monitor.omissions().list(), List.copyOf(treeMethods));
+    }
+
     /** What the job reports to. */
     public JobMonitor monitor() {
         return monitor;
@@ -231,7 +245,7 @@ public final class PieceWriter {
     /** Commits a whole piece of what a source with one lane has so far; see {@link WalSource}. The source goes on. */
     public void checkpoint(Lane lane, Contents contents) throws IOException {
         lane.flush();
-        Reference root = lane.manifest.root(contents.top());
+        Reference root = lane.manifest.root(contents.top(), rootNotes());
         lane.sink.finish();
         storage.flush();
         storage.awaitDurable();

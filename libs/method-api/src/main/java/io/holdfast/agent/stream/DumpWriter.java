@@ -138,13 +138,30 @@ public final class DumpWriter {
 
     /** Stores a remote tree as this folder's files and folders. Nothing else may be added. */
     public void addTree(TreeListing listing, TreeSource source) throws IOException {
-        tree =
-                new TreeWriter(
-                                context.lane(),
-                                monitor(),
-                                source,
-                                incremental() ? before() : Optional.empty())
-                        .write(listing);
+        addTree(listing, source, incremental() ? before() : Optional.empty());
+    }
+
+    /**
+     * Stores a remote tree, and keeps no file that another version of its method has fetched: that version may have fetched it wrongly.
+     *
+     * @param method its name and version
+     */
+    public void addTree(TreeListing listing, TreeSource source, String method) throws IOException {
+        context.writer().addTreeMethod(method);
+        Optional<StoredDump> base = incremental() ? before() : Optional.empty();
+        if (base.isPresent() && !base.get().rootNotes().treeMethods().contains(method)) {
+            monitor()
+                    .say(
+                            method,
+                            "all files are fetched, because another version made the last backup");
+            base = Optional.empty();
+        }
+        addTree(listing, source, base);
+    }
+
+    private void addTree(TreeListing listing, TreeSource source, Optional<StoredDump> base)
+            throws IOException {
+        tree = new TreeWriter(context.lane(), monitor(), source, base).write(listing);
     }
 
     /** What a program writes, for who reads it on its way into {@link #add}. Closing it ends the program. */

@@ -10,6 +10,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.RootNotes;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.standard.Identifier;
@@ -299,6 +300,11 @@ public final class StoredDump {
     /** Of a folder at or below {@link #top}, fetched as they are walked. */
     Iterator<ManifestEntry> entries(ManifestEntry folder) throws IOException {
         return piece.entries(folder).iterator();
+    }
+
+    /** What the manifest says about the backup that has this dump. */
+    RootNotes rootNotes() throws IOException {
+        return piece.notes();
     }
 
     /** When its backup began. */

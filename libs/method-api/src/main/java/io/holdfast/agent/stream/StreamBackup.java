@@ -252,7 +252,7 @@ public final class StreamBackup {
                 sizes.put(source, FAILED);
                 failures.add(source + " has failed: " + e.getMessage());
                 writer.monitor()
-                        .warning(
+                        .lacks(
                                 Source.path(source).substring(1).getBytes(StandardCharsets.UTF_8),
                                 "not in this backup: " + e.getMessage());
             }
@@ -284,12 +284,14 @@ public final class StreamBackup {
                                 wanted -> before(wanted, storage, writer.monitor())));
         writer.monitor()
                 .allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
+        writer.monitor().omissions().within(name.isEmpty() ? "" : Source.path(source));
         try (PartPieces.Saving _ =
                 WalSource.isWal(source) ? () -> {} : writer.parts().every(PART_EVERY)) {
             Objects.requireNonNull(dumpings.get(source)).into(dump);
             sizes.put(source, dump.ownBytes());
             return dump.written(name);
         } finally {
+            writer.monitor().omissions().within("");
             writer.monitor().allowSilence(JobMonitor.NO_LIMIT);
             earlier.forEach(PieceReader::close);
             earlier.clear();

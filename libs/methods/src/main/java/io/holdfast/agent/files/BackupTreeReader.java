@@ -130,7 +130,6 @@ final class BackupTreeReader implements PieceWriter.Source {
 
     @Override
     public PieceWriter.Contents readInto(PieceWriter writer) throws IOException {
-        monitor.forgetLeftOut();
         List<Worker> workers = new ArrayList<>();
         byte[] path = view.pathOf(source);
         FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
@@ -151,7 +150,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 queue.work(workers);
             }
             for (byte[] lost : sources.notFound()) {
-                monitor.warning(
+                monitor.lacks(
                         lost,
                         "this source is not there, or behind a symlink; nothing of it is in"
                                 + " this backup. Mount what should be there, or correct the"
@@ -368,7 +367,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                                     ? sourceIsMounted
                                     : above.stat.device() != folder.stat.device());
             if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
-                monitor.warning(
+                monitor.lacks(
                         path,
                         "a disk was mounted here at the last backup, and none is now: its files are not in this backup");
             }
@@ -455,7 +454,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 return;
             }
             if (PartialFileCleanup.isOne(name)) {
-                monitor.warning(
+                monitor.lacks(
                         relative,
                         "skipped: a restore into this folder was interrupted, or"
                                 + " is still running, and nearby files may be incomplete");
@@ -495,7 +494,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                         && stat.type() != ManifestEntry.Type.DIRECTORY
                         && sources.names(relative)) {
                     counts.withoutData(relative);
-                    monitor.warning(
+                    monitor.lacks(
                             relative,
                             stat.type() == ManifestEntry.Type.SYMLINK
                                     ? "this source is a symlink, and its target is not in this backup; name that as the source"
@@ -735,7 +734,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 at = open(folder);
                 xattrs = bare ? xattrs : scanner.xattrs(at, name);
             } catch (IOException e) {
-                monitor.warning(
+                monitor.lacks(
                         PathBytes.join(folder.path(), name),
                         "extended attributes cannot be read, skipped: " + e.getMessage());
             }

@@ -39,11 +39,11 @@ final class ChunkStoreExclusion {
         String own = "skipped: this is the chunk store that receives the backup";
         if (!receives) {
             pass.monitor()
-                    .warning(
+                    .lacks(
                             path,
                             "skipped: this is a Holdfast chunk store. Exclude it; or, if it is another cluster's, name it as a source");
         } else if (isSource) {
-            pass.monitor().warning(path, own + ". Correct the client's sources");
+            pass.monitor().lacks(path, own + ". Correct the client's sources");
         } else {
             pass.monitor().info(path, own);
         }

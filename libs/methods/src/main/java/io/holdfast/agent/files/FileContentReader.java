@@ -139,7 +139,7 @@ final class FileContentReader {
                     boolean still = before.same(after) && read.position() == after.size();
                     if (still || attempt == 2) {
                         if (!still) {
-                            monitor.warning(
+                            monitor.lacks(
                                     relative,
                                     "changed while it was read, twice; kept as it was" + " read");
                         }

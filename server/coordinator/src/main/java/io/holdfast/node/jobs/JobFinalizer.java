@@ -9,6 +9,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
@@ -176,6 +177,9 @@ final class JobFinalizer {
                 NamedSourcePlanner.asFiles(log.state(), job)
                         .map(note -> noted(said, note))
                         .orElse(said);
+        if (said.getLeftOut() == 0) {
+            outcome = withCatalogOmissions(job, outcome);
+        }
         List<String> without = JobPlanner.without(job);
         return without.isEmpty()
                 ? outcome
@@ -183,6 +187,30 @@ final class JobFinalizer {
                         outcome,
                         without.size(),
                         MissingSourceDetector.restored(log.state(), job, without));
+    }
+
+    /** For a restore whose agent has found no omissions in the manifest: the agent or the backup may be older than that list. */
+    private Outcome withCatalogOmissions(JobRecord restore, Outcome outcome) {
+        UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
+        Optional<CatalogRecord> known =
+                JobPlanner.makerOf(log.state(), piece).flatMap(JobRecord::row);
+        CatalogRecord row;
+        try {
+            row =
+                    known.isPresent()
+                            ? known.get()
+                            : peers.catalogRow(StateQueries.in(log.state()), piece).record();
+        } catch (RemoteException | ApiException e) {
+            return noted(
+                    outcome,
+                    "The catalog did not say whether the backup is complete; see: holdfast backups");
+        }
+        CatalogOmissions omissions = new CatalogOmissions(row.type(), row.optional());
+        return omissions
+                .warning()
+                .map(warning -> warned(outcome, 1, warning))
+                .or(() -> omissions.note().map(note -> noted(outcome, note)))
+                .orElse(outcome);
     }
 
     private static Outcome warned(Outcome outcome, int warnings, String message) {

@@ -2,6 +2,7 @@ package io.holdfast.node.jobs;
 
 import static io.holdfast.node.site.FakeSite.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
@@ -27,6 +28,7 @@ import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.CatalogService;
 import io.holdfast.catalog.PiecePresenceCheck;
 import io.holdfast.chunk.ChunkId;
@@ -61,6 +63,7 @@ import io.holdfast.standard.Chunking;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
@@ -103,6 +106,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A leader with real record, storage and catalog, and an agent that says what it likes. */
 @Tag("slow")
@@ -379,6 +384,53 @@ class JobRunnerTest {
                             .build());
             reply.onCompleted();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "leftOut, 0, COMPLETE_WITH_WARNINGS, 'The backup is incomplete: its job left out 3 .*holdfast jobs .*'",
+        "warnings, 0, COMPLETE, 'The backup was made with warnings; see: holdfast jobs .*'",
+        "leftOut, 3, COMPLETE, ''"
+    })
+    void aRestoreSaysWhatTheCatalogKnowsUnlessTheManifestListsTheOmissions(
+            String field, long listed, JobState state, String message) throws Exception {
+        JobRecord restore =
+                ended(
+                        follow(
+                                cluster -> openRestore(cluster, Map.of(field, "3")),
+                                crit(),
+                                _ ->
+                                        Outcome.newBuilder()
+                                                .setState(Outcome.State.COMPLETED)
+                                                .setLeftOut(listed)));
+        assertThat(restore.message()).matches(message);
+        assertThat(restore.state()).isEqualTo(state);
+    }
+
+    private void openRestore(TestCluster cluster, Map<String, String> fieldsOfBackup) {
+        JobRecord backup = cluster.complete(cluster.backup(TestCluster.CRIT, 2), 7, fieldsOfBackup);
+        CatalogRecord row = backup.row().orElseThrow();
+        assertThatCode(() ->
+                        catalog.record(
+                                TestCluster.FIRST,
+                                new CatalogRow(row, backup.pieceHeader().orElseThrow())))
+                .doesNotThrowAnyException();
+        var _ =
+                cluster.open(
+                        JobPlanner.restore(
+                                row,
+                                cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                                "/target",
+                                null,
+                                List.of(),
+                                Overwrite.REFUSE,
+                                false,
+                                false,
+                                null,
+                                TestCluster.jobId(1)),
+                        "restore",
+                        TestCluster.CRIT,
+                        "");
     }
 
     private static Outcome.Builder completed(ChunkId header) {

@@ -1,0 +1,54 @@
+package io.holdfast.chunk;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.util.Arrays;
+import java.util.stream.Collectors;
+
+/**
+ * Something that a backup should have and lacks. The root node of its manifest lists them.
+ *
+ * @param path below the backup's root, one char for each byte; empty for the root itself
+ * @param reason for people
+ */
+public record Omission(String path, String reason) {
+    /** Drops slashes that separate no names. */
+    public Omission {
+        path = normalized(path);
+    }
+
+    /** An omission at a path given as bytes. */
+    public static Omission of(byte[] path, String reason) {
+        return new Omission(new String(path, ISO_8859_1), reason);
+    }
+
+    /** The path as a file system has it. */
+    public byte[] pathBytes() {
+        return path.getBytes(ISO_8859_1);
+    }
+
+    /** Whether this omission is at, below or above a path, and so matters to a restore of that path. */
+    public boolean affects(byte[] restored) {
+        String other = normalized(new String(restored, ISO_8859_1));
+        return isWithin(path, other) || isWithin(other, path);
+    }
+
+    /** The deepest path that is at or above those of both omissions. */
+    public String commonPath(Omission other) {
+        String common = path;
+        while (!isWithin(other.path, common)) {
+            common = common.substring(0, Math.max(0, common.lastIndexOf('/')));
+        }
+        return common;
+    }
+
+    private static boolean isWithin(String path, String folder) {
+        return folder.isEmpty() || (path + "/").startsWith(folder + "/");
+    }
+
+    private static String normalized(String path) {
+        return Arrays.stream(path.split("/", -1))
+                .filter(name -> !name.isEmpty() && !name.equals("."))
+                .collect(Collectors.joining("/"));
+    }
+}

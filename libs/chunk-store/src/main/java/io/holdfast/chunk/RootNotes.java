@@ -1,0 +1,13 @@
+package io.holdfast.chunk;
+
+import java.util.List;
+
+/**
+ * What the root node of a manifest says about its backup. Releases before 0.4 wrote none.
+ *
+ * @param treeMethods the packages that fetched remote trees, each as {@code NAME VERSION}
+ */
+public record RootNotes(List<Omission> omissions, List<String> treeMethods) {
+    /** The notes of a whole backup without remote trees. */
+    public static final RootNotes NONE = new RootNotes(List.of(), List.of());
+}

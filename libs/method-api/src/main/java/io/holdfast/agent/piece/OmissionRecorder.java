@@ -1,0 +1,76 @@
+package io.holdfast.agent.piece;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.chunk.Omission;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Collects what a running backup lacks, for its manifest. Beyond a limit, omissions are only counted. Thread-safe. */
+public final class OmissionRecorder {
+    private static final int MAX_LISTED = 1_000;
+    private static final int MAX_CHARS = 200_000;
+    private static final int MAX_PATH_BYTES = 4_096;
+
+    private final List<Omission> listed = new ArrayList<>();
+
+    /** By {@link #folder}, so that one source's omissions do not seem to affect another. */
+    private final Map<String, Overflow> unlisted = new HashMap<>();
+
+    private String folder = "";
+    private int chars;
+
+    /** @param path the deepest one that is at or above all the counted omissions */
+    private record Overflow(String path, long count) {
+        Overflow plus(Overflow other) {
+            return new Overflow(summary().commonPath(other.summary()), count + other.count);
+        }
+
+        Omission summary() {
+            return new Omission(
+                    path, "has omissions that only the log of the backup's job names: " + count);
+        }
+    }
+
+    OmissionRecorder() {}
+
+    /** Sets the folder of the piece from which later paths count; empty for its root. */
+    public synchronized void within(String path) {
+        folder = new String(path.getBytes(UTF_8), ISO_8859_1);
+    }
+
+    synchronized void add(byte[] path, String reason) {
+        String whole = folder + "/" + new String(path, ISO_8859_1);
+        boolean tooLong = whole.length() > MAX_PATH_BYTES;
+        Omission omission =
+                new Omission(
+                        tooLong
+                                ? whole.substring(0, whole.lastIndexOf('/', MAX_PATH_BYTES))
+                                : whole,
+                        reason);
+        if (tooLong || listed.size() == MAX_LISTED || chars > MAX_CHARS) {
+            unlisted.merge(folder, new Overflow(omission.path(), 1), Overflow::plus);
+        } else {
+            listed.add(omission);
+            chars += whole.length() + reason.length();
+        }
+    }
+
+    synchronized void clear() {
+        listed.clear();
+        unlisted.clear();
+        chars = 0;
+    }
+
+    /** Sorted, so that the root of an unchanged backup does not depend on its threads. */
+    synchronized List<Omission> list() {
+        return Stream.concat(listed.stream(), unlisted.values().stream().map(Overflow::summary))
+                .sorted(Comparator.comparing(Omission::path).thenComparing(Omission::reason))
+                .toList();
+    }
+}

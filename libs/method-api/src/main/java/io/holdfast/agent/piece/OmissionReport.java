@@ -1,0 +1,41 @@
+package io.holdfast.agent.piece;
+
+import io.holdfast.chunk.Omission;
+import io.holdfast.common.PathEscaper;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * What a backup lacks of the paths that are restored from it.
+ *
+ * @param root the path of the backup's root on its client
+ * @param recorded how many omissions the manifest lists, also of other paths
+ */
+public record OmissionReport(String root, List<Omission> omissions, int recorded) {
+    /** @param restored paths below the root, as typed; none for all of the backup */
+    public static OmissionReport of(PieceReader piece, List<String> restored) throws IOException {
+        List<Omission> all = piece.notes().omissions();
+        List<byte[]> paths =
+                restored.stream().flatMap(path -> PathEscaper.readings(path).stream()).toList();
+        return new OmissionReport(
+                piece.header().record().root(),
+                all.stream()
+                        .filter(one -> paths.isEmpty() || paths.stream().anyMatch(one::affects))
+                        .toList(),
+                all.size());
+    }
+
+    /** One sentence for each omission. */
+    public List<String> lines() {
+        return omissions.stream()
+                .map(one ->
+                        "The backup is incomplete at " + absolutePath(one) + ": " + one.reason())
+                .toList();
+    }
+
+    private String absolutePath(Omission omission) {
+        return root
+                + (omission.path().isEmpty() || root.endsWith("/") ? "" : "/")
+                + PathEscaper.of(omission.pathBytes());
+    }
+}

@@ -1,0 +1,41 @@
+package io.holdfast.node.api;
+
+import io.holdfast.standard.WalSource;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What a catalog row says that its backup lacks. For backups whose manifest lists no omissions, as none did before release 0.4.
+ *
+ * @param type of the backup, such as {@code files/full}
+ * @param fields the row's optional fields
+ */
+public record CatalogOmissions(String type, Map<String, String> fields) {
+    /** A warning, if files were left out. The row does not say which. */
+    public Optional<String> warning() {
+        return count("leftOut")
+                .map(count ->
+                        "The backup is incomplete: its job left out "
+                                + count
+                                + " of its files and folders, which may be among those asked for"
+                                + seeJob());
+    }
+
+    /** A note, if the job had other warnings. Those of a job that ships WAL say how it ended, not what it lacks. */
+    public Optional<String> note() {
+        return count("warnings")
+                .filter(_ ->
+                        warning().isEmpty()
+                                && !fields.containsKey("lacks")
+                                && !WalSource.isType(type))
+                .map(_ -> "The backup was made with warnings" + seeJob());
+    }
+
+    private Optional<String> count(String field) {
+        return Optional.ofNullable(fields.get(field)).filter(count -> !count.equals("0"));
+    }
+
+    private String seeJob() {
+        return fields.containsKey("job") ? "; see: holdfast jobs " + fields.get("job") : "";
+    }
+}
