@@ -20,6 +20,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>

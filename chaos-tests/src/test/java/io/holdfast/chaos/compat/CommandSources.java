@@ -89,6 +89,18 @@ final class CommandSources implements AutoCloseable {
         }
     }
 
+    /** The source file of the class with this simple name. */
+    TreePath unit(String className) {
+        return bodies.values().stream()
+                .map(TreePath::getCompilationUnit)
+                .filter(unit ->
+                        unit.getSourceFile()
+                                .isNameCompatible(className, JavaFileObject.Kind.SOURCE))
+                .findFirst()
+                .map(TreePath::new)
+                .orElseThrow(() -> new AssertionError("There is no class " + className));
+    }
+
     Element element(TreePath path) {
         return trees.getElement(path);
     }

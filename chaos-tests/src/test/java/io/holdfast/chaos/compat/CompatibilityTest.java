@@ -57,6 +57,12 @@ class CompatibilityTest {
 
     @ParameterizedTest
     @MethodSource("releases")
+    void metricsAndConfigurationKeysAreKept(Path release) throws IOException {
+        assertKept(release, ReleaseRecord.read(release).nameBreaks(current));
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
     void publicClassesAreKept(Path release, @TempDir Path scratch) throws IOException {
         assertKept(release, PublicClasses.breaks(release.resolve(ReleaseRecord.CLASSES), scratch));
     }

@@ -23,11 +23,13 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * @param commands the lines of {@link CommandSyntax}, and each command's exit codes
  * @param json {@code outputs} by command, REST {@code routes}, and the {@code types} that both name
+ * @param names the lines of {@link PublicNames}
  */
-record ReleaseRecord(Set<String> commands, JsonNode json) {
+record ReleaseRecord(Set<String> commands, JsonNode json, Set<String> names) {
     static final String CLASSES = "classes.jar";
     private static final String COMMANDS = "commands.txt";
     private static final String JSON = "schemas.json";
+    private static final String NAMES = "names.txt";
 
     /** Packages that hold no command, but fill the output or choose the exit code of one. */
     private static final List<String> ALSO_TRACED =
@@ -67,13 +69,17 @@ record ReleaseRecord(Set<String> commands, JsonNode json) {
         }
         json.set("routes", RestRoutes.describe(checkout, schemas));
         json.set("types", schemas.types());
-        return new ReleaseRecord(commands, json);
+        return new ReleaseRecord(commands, json, PublicNames.describe(checkout, scratch));
     }
 
     static ReleaseRecord read(Path folder) throws IOException {
         return new ReleaseRecord(
                 new TreeSet<>(Files.readAllLines(folder.resolve(COMMANDS))),
-                Schemas.JSON.readTree(folder.resolve(JSON).toFile()));
+                Schemas.JSON.readTree(folder.resolve(JSON).toFile()),
+                // Names are recorded from 0.3 on.
+                folder.endsWith("0.2")
+                        ? Set.of()
+                        : new TreeSet<>(Files.readAllLines(folder.resolve(NAMES))));
     }
 
     List<String> commandBreaks(ReleaseRecord current) {
@@ -103,6 +109,13 @@ record ReleaseRecord(Set<String> commands, JsonNode json) {
         return breaks;
     }
 
+    List<String> nameBreaks(ReleaseRecord current) {
+        return names.stream()
+                .filter(name -> !current.names.contains(name))
+                .map(name -> name + " is gone")
+                .toList();
+    }
+
     List<String> routeBreaks(ReleaseRecord current) {
         return RestRoutes.breaks(json.get("routes"), current.json.get("routes"), types(current));
     }
@@ -115,6 +128,7 @@ record ReleaseRecord(Set<String> commands, JsonNode json) {
     void write(Checkout checkout, Path folder) throws IOException {
         Files.createDirectory(folder);
         Files.write(folder.resolve(COMMANDS), commands);
+        Files.write(folder.resolve(NAMES), names);
         Files.writeString(folder.resolve(JSON), json.toPrettyString() + "\n");
         PublicClasses.write(PublicClasses.names(checkout), folder.resolve(CLASSES));
     }
