@@ -364,8 +364,8 @@ public final class JobProgressTracker {
         if (!Files.exists(file)) {
             return List.of();
         }
-        try (var lines = Files.lines(file)) {
-            return lines.limit(MAX_LINES).map(JobProgressTracker::parsed).toList();
+        try (var reader = Files.newBufferedReader(file)) {
+            return reader.lines().limit(MAX_LINES).map(JobProgressTracker::parsed).toList();
         } catch (IOException | UncheckedIOException e) {
             return List.of(
                     new JobView.LogLine(

@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class JobProgressTrackerTest {
@@ -288,18 +289,20 @@ class JobProgressTrackerTest {
         assertThat(new JobProgressTracker(temp).brief(job(1)).lines()).isEmpty();
     }
 
-    /** A pipe stands for a log that takes long to read. */
+    /** A pipe stands for a log that takes long to read. The reader must open it only once, unlike {@code Files.lines}. */
     @Test
+    @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void whoReadsAnOldLogHoldsUpNoRunningJob() throws Exception {
         JobProgressTracker journal = new JobProgressTracker(temp);
         Path log = temp.resolve(job(1) + ".log");
         assertThat(new ProcessBuilder("mkfifo", log.toString()).start().waitFor()).isZero();
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            var _ = threads.submit(() -> journal.view(job(1)));
+            var reading = threads.submit(() -> journal.view(job(1)));
             try (OutputStream _ = Files.newOutputStream(log)) {
                 assertThat(threads.submit(() -> journal.attach(job(2), "in", "out")))
                         .succeedsWithin(10, TimeUnit.SECONDS);
             }
+            var _ = reading.get();
         }
     }
 }
