@@ -97,6 +97,8 @@
     <compiler.testChecks>-Werror</compiler.testChecks>
     <format.phase>none</format.phase>
     <surefire.extraArgs/>
+    <!-- JUnit's timeouts only interrupt. A JVM of tests that runs for this long is killed, with a thread dump; 0 for never. -->
+    <fork.seconds>600</fork.seconds>
     <!-- ops/nightly gives each check a folder of its own. -->
     <surefire.reports>${project.build.directory}/surefire-reports</surefire.reports>
     <failsafe.reports>${project.build.directory}/failsafe-reports</failsafe.reports>
@@ -309,6 +311,7 @@
             <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading "@${holdfast.sources}/ops/jvm/test.options" ${surefire.extraArgs}</argLine>
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <reportsDirectory>${surefire.reports}</reportsDirectory>
+            <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
@@ -333,6 +336,9 @@
             <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${surefire.extraArgs}</argLine>
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <reportsDirectory>${failsafe.reports}</reportsDirectory>
+            <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>
+            <!-- One JVM for each class, so that the time limit is one class's. -->
+            <reuseForks>false</reuseForks>
             <summaryFile>${failsafe.reports}/failsafe-summary.xml</summaryFile>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -438,6 +444,7 @@
       <properties>
         <excludedGroups>packaged</excludedGroups>
         <skipITs>false</skipITs>
+        <fork.seconds>5400</fork.seconds>
       </properties>
     </profile>
     <profile>
