@@ -64,7 +64,7 @@ public final class EagerCommitGrpc implements RpcType {
             public GrpcServices newRaftServerRpc(RaftServer server) {
                 SslContext serving = GrpcUtil.buildSslContextForServer(config);
                 return GrpcServicesImpl.newBuilder()
-                        .setServer(server)
+                        .setServer(FollowerAppendOrder.around(server))
                         .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters))
                         .setAdminSslContext(serving)
                         .setClientSslContext(serving)

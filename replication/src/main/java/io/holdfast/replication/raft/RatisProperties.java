@@ -42,6 +42,10 @@ final class RatisProperties {
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, min);
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, max);
         RaftServerConfigKeys.Rpc.setSlownessTimeout(p, seconds(30));
+        // How long a joining node may be silent. The default of three election timeouts is too
+        // short for a busy machine, and each new attempt sends the log again.
+        RaftServerConfigKeys.setStagingTimeout(
+                p, millis(s.submitTimeout().plus(s.electionMax().multipliedBy(3))));
         RaftServerConfigKeys.LeaderElection.setPreVote(p, true);
         // A lineage is stretched over both sites and the witness in one step (addMembers).
         RaftServerConfigKeys.LeaderElection.setMemberMajorityAdd(p, true);
@@ -61,6 +65,8 @@ final class RatisProperties {
         RaftServerConfigKeys.Log.setPurgeGap(p, (int) Math.min(1024, s.snapshotEntries()));
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
+        // It loses entries; FollowerAppendOrder takes its place.
+        RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
         // An entry after each commit, to remember it: a second fsync of every member for each
         // write, and a
         // follower hears of the commit after that. AppliedIndexFile remembers it without.
