@@ -1,4 +1,5 @@
 """Starts, asks and stops the processes of the cluster in the sandbox."""
+import difflib
 import http.client
 import json
 import os
@@ -35,6 +36,12 @@ class Failure(Exception):
 def require(condition: object, otherwise: str) -> None:
     if not condition:
         raise Failure(otherwise)
+
+
+def require_equal(what: str, frozen: list[str], restored: list[str]) -> None:
+    difference = list(difflib.unified_diff(
+        frozen, restored, "backed up", "restored", n=0, lineterm=""))
+    require(not difference, "\n".join([f"{what} differs:", *difference[:20]]))
 
 
 def listens(host: str, port: int) -> bool:
@@ -179,6 +186,19 @@ class Cluster:
         empty = r"(?m)^holdfast_bucket_waiting_bytes\S* 0(\.0)?$"
         self.wait("the upload to the bucket",
                   lambda: re.search(empty, Api("d1").text("/metrics")))
+
+    def await_protected(self, pieces: list[str]) -> None:
+        def are_protected() -> bool:
+            return set(pieces) == {
+                piece["piece"] for piece in Api("l1").json("/pieces")
+                if piece["protection"] == "DR_PROTECTED"}
+        self.wait("all backups listed as DR_PROTECTED", are_protected)
+
+    def verify_mbr(self, store: Path, backups: int) -> None:
+        report = self.run(f"verify-mbr --mbr {NODES}/d1/mbr.json"
+                          f" --store {store} --pieces {backups} {PASSPHRASE}")
+        require("PASSED" in report, report)
+        self.say("MBR and passphrase open every backup at DR")
 
     def back_up(self, client: str) -> str:
         """Makes a backup, and returns its id once both sites have it."""

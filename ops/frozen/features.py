@@ -16,6 +16,8 @@ ALL = {
     "sealed pack", "swept pack", "index run", "Raft snapshot", "pool",
     "bucket", "portal statistics", "data/sent",
 }
+# The same for `freeze --methods`.
+OF_METHODS = {"retired keys", "method package"}
 
 
 def files(pattern: str) -> list[Path]:
@@ -62,6 +64,9 @@ def found() -> set[str]:
         "bucket": files("d1/data/store/packs/*.map")
         and list(ROOT.glob("s3/buckets/frozen/d1/*")),
         "portal statistics": list(portal_rows()),
+        "retired keys": any(b"-retired-" in log.read_bytes()
+                            for log in files("l1/data/audit/*.jsonl")),
+        "method package": list(ROOT.glob("cl/agents/**/rclone-method")),
         "data/sent": files("l1/data/sent"),
     }
     layouts = {f"index run of layout {run_layout(run)}" for run in runs}

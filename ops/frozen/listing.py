@@ -21,6 +21,14 @@ def of_tree(top: Path) -> list[str]:
     return list(_lines(os.fsencode(top), b".", {}))
 
 
+def of_contents(top: Path) -> list[str]:
+    """Names and hashes alone, for a drive, which keeps no more."""
+    return [f"{path.relative_to(top)} " + (
+        "folder" if path.is_dir()
+        else hashlib.sha256(path.read_bytes()).hexdigest())
+        for path in sorted(top.rglob("*"))]
+
+
 def of_database(file: Path) -> list[str]:
     with contextlib.closing(sqlite3.connect(file)) as database:
         return _dump(database)

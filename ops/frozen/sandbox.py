@@ -43,6 +43,7 @@ def run(args: list[str], prepare: Callable[[Path], int], kept: Path) -> int:
     ROOT.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="holdfast-frozen-") as name:
         work = Path(name)
+        work.chmod(0o711)  # PostgreSQL's user loads the clock, too
         (work / "logs").mkdir()
         (work / ROOT.name).mkdir()
         shift = prepare(work / ROOT.name) - int(time.time())
