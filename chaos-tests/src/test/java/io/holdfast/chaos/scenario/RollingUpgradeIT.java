@@ -22,17 +22,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A cluster that the oldest release has made and filled comes to this one, a machine at a time. Each
+ * A cluster that an earlier release has made and filled comes to this one, a machine at a time. Each
  * version leads the other, and every backup is restored at every stage. Run it by {@code
  * ops/packaging/with-old-release}.
  */
 @Tag("packaged")
 class RollingUpgradeIT {
-    private static final String OLD = Release.OLDEST_PEER.toString();
     private static final String NEW = Release.CURRENT.toString();
 
     /** A second client with the source of the first, so that it sends chunks which the store has. */
@@ -44,7 +44,26 @@ class RollingUpgradeIT {
     private static final int TRIES_FOR_FILLER = 10;
 
     private final Path old = Path.of(oldRelease());
+    private String oldVersion;
     private int twinBackups;
+
+    @BeforeEach
+    void askOldVersion() throws Exception {
+        oldVersion =
+                runOld("--version")
+                        .lines()
+                        .filter(line -> line.startsWith("holdfast "))
+                        .findFirst()
+                        .orElseThrow()
+                        .substring("holdfast ".length());
+        assertThat(Release.parse(oldVersion).orElseThrow())
+                .isGreaterThanOrEqualTo(Release.OLDEST_PEER)
+                .isLessThan(Release.CURRENT);
+    }
+
+    private boolean isFrom02() {
+        return oldVersion.equals("0.2");
+    }
 
     private static String oldRelease() {
         String old = System.getenv("HOLDFAST_OLD");
@@ -57,7 +76,7 @@ class RollingUpgradeIT {
         try (ScenarioCluster fixture = ScenarioCluster.startWith(old, "p2-small")) {
             CliDriver oldCommand = fixture.commandsOf(old);
             addTwin(fixture, oldCommand);
-            assertCheck(fixture, "d1", OLD, OLD);
+            assertCheck(fixture, "d1", oldVersion, oldVersion);
 
             fixture.backend.kill(List.of("d1"));
             Result refused =
@@ -66,8 +85,10 @@ class RollingUpgradeIT {
             assertThat(refused.out()).contains("Node d1 does not answer");
             fixture.backend.start(List.of("d1"));
             fixture.allIsWell("local");
-            assertCheck(fixture, "l1", NEW, OLD);
-            assertFillerArrivesAndIsDropped(fixture);
+            assertCheck(fixture, "l1", NEW, oldVersion);
+            if (isFrom02()) {
+                assertFillerArrivesAndIsDropped(fixture);
+            }
 
             // Local is lost half way, and returns as old as it was.
             fixture.backend.kill(List.of("l1"));
@@ -82,7 +103,7 @@ class RollingUpgradeIT {
             TreeDigest source = TreeDigest.of(fixture.source);
             fixture.goHome();
             fixture.assertRestores(shippedToOld, source, TWIN);
-            assertCheck(fixture, "l1", NEW, OLD);
+            assertCheck(fixture, "l1", NEW, oldVersion);
 
             addFilesPackageOfOldRelease(fixture, oldCommand);
             for (String machine : List.of("l1", ScenarioCluster.LOCAL_AGENT)) {
@@ -92,9 +113,13 @@ class RollingUpgradeIT {
                 fixture.allIsWell("local");
             }
             assertCheck(fixture, "", NEW, NEW);
-            assertNewestBackupIsBy(fixture, "files " + NEW);
-            assertThat(fixture.holdfast.say("method", "show", "files").out())
-                    .contains("agent " + OLD);
+            if (isFrom02()) {
+                assertNewestBackupIsBy(fixture, "files " + NEW);
+                assertThat(fixture.holdfast.say("method", "show", "files").out())
+                        .contains("agent " + oldVersion);
+            } else {
+                assertNewestBackupIsBy(fixture, "files 9.0");
+            }
             fixture.holdfast.shown("method", "remove", "files", "--yes");
             fixture.holdfast.shown("method", "push", ScenarioCluster.CLIENT);
             fixture.allIsWell("local");
@@ -105,7 +130,7 @@ class RollingUpgradeIT {
         }
     }
 
-    /** The grids of the two releases cannot work together, so the pool has members outside its grid until the last step. */
+    /** Members of 0.2 stay outside the grid until they are upgraded. Later releases share one grid at every step. */
     @Test
     void aPoolIsUpgradedOneMemberAtATime() throws Exception {
         try (ScenarioCluster fixture = ScenarioCluster.startWith(old, "p2-small")) {
@@ -139,16 +164,13 @@ class RollingUpgradeIT {
                                 s.members().stream()
                                         .anyMatch(m ->
                                                 m.node().equals(node) && NEW.equals(m.version())));
+                if (!isFrom02()) {
+                    awaitWholeGrid(fixture);
+                }
                 assertPoolServes(fixture, backups);
             }
             assertThat(plan(fixture).path("next").asText()).isEmpty();
-            fixture.awaitStatus(
-                    "all members in the grid",
-                    s ->
-                            s.stores().stream()
-                                            .filter(store -> Boolean.TRUE.equals(store.inGrid()))
-                                            .count()
-                                    == 3);
+            awaitWholeGrid(fixture);
 
             setMembers(fixture, fixture.holdfast, "l1", "l4");
             assertPoolServes(fixture, backups);
@@ -156,6 +178,16 @@ class RollingUpgradeIT {
                 assertThat(fixture.backend.endings(node)).as("crashes of %s", node).isEmpty();
             }
         }
+    }
+
+    private static void awaitWholeGrid(ScenarioCluster fixture) throws Exception {
+        fixture.awaitStatus(
+                "all members in the grid",
+                s ->
+                        s.stores().stream()
+                                        .filter(store -> Boolean.TRUE.equals(store.inGrid()))
+                                        .count()
+                                == 3);
     }
 
     private static void setMembers(ScenarioCluster fixture, CliDriver command, String... nodes)
@@ -262,7 +294,8 @@ class RollingUpgradeIT {
         Path folder = Files.createDirectory(fixture.folder.resolve("files"));
         try (DirectoryStream<Path> jars =
                 Files.newDirectoryStream(
-                        old.resolve("cluster-node/target/dist/lib"), "media-agent-*.jar")) {
+                        old.resolve("cluster-node/target/dist/lib"),
+                        isFrom02() ? "media-agent-*.jar" : "methods-*.jar")) {
             Files.copy(jars.iterator().next(), folder.resolve("files.jar"));
         }
         Files.writeString(
@@ -271,7 +304,7 @@ class RollingUpgradeIT {
                 {"name": "files", "version": "9.0", "vendor": "acme", "platforms": ["linux-x64", "linux-arm64"],
                  "class": "io.holdfast.agent.files.VolumeMethod", "agent": "%s"}
                 """
-                        .formatted(OLD));
+                        .formatted(oldVersion));
         String key = fixture.folder.resolve("acme").toString();
         String zip = folder + ".zip";
         runOld("method", "keygen", "acme", "--dir", fixture.folder.toString());
@@ -282,13 +315,14 @@ class RollingUpgradeIT {
     }
 
     /** For commands of the old release that take no context. */
-    private void runOld(String... args) throws Exception {
+    private String runOld(String... args) throws Exception {
         ProcessBuilder command = new ProcessBuilder(old.resolve("holdfast").toString());
         command.command().addAll(List.of(args));
         command.environment().put("HOLDFAST_NO_BUILD", "1");
         Process process = command.redirectErrorStream(true).start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(said).isZero();
+        return said;
     }
 
     private static void assertNewestBackupIsBy(ScenarioCluster fixture, String method)
