@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Iterators;
+import com.google.common.hash.Hashing;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.FileContent;
 import io.holdfast.chunk.FileAttributes;
@@ -37,6 +38,8 @@ import org.cryptomator.jfuse.api.Errno;
 import org.cryptomator.jfuse.api.FileInfo;
 import org.cryptomator.jfuse.api.Fuse;
 import org.cryptomator.jfuse.api.FuseBuilder;
+import org.cryptomator.jfuse.api.FuseConfig;
+import org.cryptomator.jfuse.api.FuseConnInfo;
 import org.cryptomator.jfuse.api.FuseMountFailedException;
 import org.cryptomator.jfuse.api.FuseOperations;
 import org.cryptomator.jfuse.api.Stat;
@@ -58,15 +61,21 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     /** Open folders whose place is kept; each holds a few nodes. Another is read again from its start. */
     private static final int CACHED_FOLDERS = 16;
 
+    /** libfuse's own number for an entry of a listing. The C library would hide one with 0. */
+    private static final long UNKNOWN_INODE = 0xffffffffL;
+
     private static final Duration UNMOUNT_POLL = Duration.ofMillis(500);
 
     private final FuseBuilder builder = Fuse.builder();
+    private final FuseStructs structs = new FuseStructs(builder.getClass().getPackageName());
     private final BackupNamespace names;
     private final Consumer<String> errors;
     private final Cache<String, FileContent> files =
             CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(CACHED_FILES).build();
     private final Cache<Long, FolderCursor> folders =
             CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(CACHED_FOLDERS).build();
+    private volatile boolean allowOther;
+    private boolean enforcesAcls;
     private long openedFolders;
     private @Nullable Fuse fuse;
 
@@ -91,6 +100,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
      * @param allowOther whether other users may look, as far as the backed-up permissions let them
      */
     public void mount(Path folder, Path library, boolean allowOther) throws IOException {
+        this.allowOther = allowOther;
         builder.setLibraryPath(library.toString());
         Fuse built = builder.build(this);
         fuse = built;
@@ -139,6 +149,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     @Override
     public Set<FuseOperations.Operation> supportedOperations() {
         return EnumSet.of(
+                FuseOperations.Operation.INIT,
                 FuseOperations.Operation.GET_ATTR,
                 FuseOperations.Operation.OPEN_DIR,
                 FuseOperations.Operation.READ_DIR,
@@ -147,6 +158,16 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                 FuseOperations.Operation.READ,
                 FuseOperations.Operation.GET_XATTR,
                 FuseOperations.Operation.LIST_XATTR);
+    }
+
+    @Override
+    public void init(FuseConnInfo connection, @Nullable FuseConfig config) {
+        structs.useInodes(Objects.requireNonNull(config));
+        // ACLs turn on all permission checks, which would lock a user out of a private mount.
+        enforcesAcls = allowOther && (connection.capable() & FuseConnInfo.FUSE_CAP_POSIX_ACL) != 0;
+        if (enforcesAcls) {
+            connection.setWant(connection.want() | FuseConnInfo.FUSE_CAP_POSIX_ACL);
+        }
     }
 
     private interface Handler {
@@ -170,12 +191,24 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
         return answer(
                 path,
                 () -> {
-                    fill(stat, names.lookup(path));
+                    fill(stat, path, names.lookup(path));
                     return 0;
                 });
     }
 
-    private static void fill(Stat stat, Item item) {
+    /** Where the kernel cannot enforce an ACL (before Linux 4.9), only the owner keeps access. */
+    private int mode(ManifestEntry entry) {
+        boolean hides =
+                allowOther
+                        && !enforcesAcls
+                        && entry.attributes().xattrs().containsKey("system.posix_acl_access");
+        return ArchiveWriter.mode(entry) & ~(hides ? 077 : 0);
+    }
+
+    private void fill(Stat stat, String path, Item item) {
+        String identity = path;
+        // For a folder, 1 tells find(1) that the number of subfolders is unknown.
+        stat.setNLink((short) 1);
         Instant time = Instant.EPOCH;
         if (item instanceof Folder folder) {
             stat.setMode(Stat.S_IFDIR | 0555);
@@ -184,9 +217,16 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
             stat.setMode(Stat.S_IFLNK | 0777);
             stat.setSize(link.target().length());
             time = link.time();
-        } else if (item instanceof Stored(PieceReader _, ManifestEntry entry)) {
+        } else if (item instanceof Stored(PieceReader piece, ManifestEntry entry)) {
             FileAttributes attributes = entry.attributes();
-            stat.setMode(ArchiveWriter.mode(entry));
+            if (entry.hardlink() != 0) {
+                identity = piece.header().id() + " " + entry.hardlink();
+                // A backup has no link counts. Any above 1 makes programs compare inodes.
+                stat.setNLink((short) 2);
+            }
+            structs.setAllocated(stat, entry.dataBytes());
+            structs.setDevice(stat, entry.device());
+            stat.setMode(mode(entry));
             stat.setUid(attributes.uid());
             stat.setGid(attributes.gid());
             stat.setSize(entry.size() + entry.linkTarget().length);
@@ -198,8 +238,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                                     Instant.MAX.getEpochSecond()),
                             attributes.modified().nanos());
         }
-        // For a folder, 1 tells find(1) that the number of subfolders is unknown.
-        stat.setNLink((short) 1);
+        structs.setInode(stat, Hashing.murmur3_128().hashUnencodedChars(identity).asLong() >>> 1);
         stat.mTime().set(time);
         stat.cTime().set(time);
         stat.aTime().set(time);
@@ -229,7 +268,15 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                                         Iterators.concat(
                                                 Iterators.forArray(".", ".."), names.list(path)));
                     }
-                    cursor.fill(offset, (name, next) -> filler.fill(name, _ -> {}, next, 0) == 0);
+                    cursor.fill(
+                            offset,
+                            (name, next) ->
+                                    filler.fill(
+                                                    name,
+                                                    stat -> structs.setInode(stat, UNKNOWN_INODE),
+                                                    next,
+                                                    0)
+                                            == 0);
                     folders.put(info.getFh(), cursor);
                     return 0;
                 });

@@ -14,7 +14,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class BackupNamespaceTest {
-    private static PieceView backup(int second, String source, String type) {
+    static PieceView backup(int second, String source, String type) {
         return new PieceView(
                 new UUID(1, second),
                 new UUID(2, 2),

@@ -30,6 +30,9 @@ final class MemoryPiece {
     static final FileAttributes PLAIN =
             new FileAttributes(0644, 0, 0, "root", "root", new Timestamp(0, 0), 0, new TreeMap<>());
 
+    private static final FileAttributes ROOT =
+            new FileAttributes(0755, 0, 0, "root", "root", new Timestamp(0, 0), 0, new TreeMap<>());
+
     final Map<ChunkId, byte[]> frames = new HashMap<>();
     int reads;
 
@@ -87,7 +90,9 @@ final class MemoryPiece {
                         UUID.randomUUID(),
                         false,
                         Chunking.DEFAULT,
-                        manifest.root(folder("", entries)),
+                        manifest.root(
+                                ManifestEntry.directory(
+                                        new byte[0], ROOT, manifest.directory(List.of(entries)))),
                         keys);
         FrameSource source =
                 (ids, sink) -> {
