@@ -27,7 +27,8 @@ public final class EncryptedPaths {
      * @param bytes the first {@code length} of the file
      */
     public void inspect(byte[] path, byte[] bytes, int length) {
-        if (EncryptionHeuristic.looksEncrypted(bytes, length)) {
+        if (EncryptionHeuristic.looksEncrypted(bytes, length)
+                && !EncryptionHeuristic.isBrotli(path, bytes, length)) {
             add(path);
         }
     }

@@ -1,5 +1,8 @@
 package io.holdfast.agent.piece;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -27,6 +30,7 @@ final class EncryptionHeuristic {
                             // rpm cab
                             "1f8b 425a68 fd377a58 28b52ffd 04224d18 5d0000", // gz bz2 xz zst lz4
                             // lzma
+                            "4c5a4950 894c5a4f 1f9d ff060000 6d6f7a4c", // lzip lzo Z snappy mozlz4
                             "7801 785e 789c 78da 5041434b ff744f63", // zlib, git
                             "ffd8ff 89504e47 47494638 49492a00 4d4d002a", // jpeg png gif tiff
                             "0000 1a45dfa3 52494646 4740 464c56 3026b275", // mp4 mkv riff ts flv
@@ -37,6 +41,8 @@ final class EncryptionHeuristic {
                     .flatMap(line -> Stream.of(line.split(" ")))
                     .map(HexFormat.of()::parseHex)
                     .toList();
+
+    private static final int MAX_BROTLI_RATIO = 100;
 
     private EncryptionHeuristic() {}
 
@@ -53,6 +59,30 @@ final class EncryptionHeuristic {
                                         Math.min(length, signature.length)))
                 && (hasRandomBytes(bytes, Math.min(length, HEAD_BYTES))
                         || hasRandomBytes(bytes, length));
+    }
+
+    /**
+     * Brotli has no signature, so this goes by the name, and by whether the first meta-block (RFC 7932, section 9) has a length that fits
+     * the file. Most random data fails that test, so ransomware cannot hide behind the name.
+     */
+    static boolean isBrotli(byte[] path, byte[] bytes, int length) {
+        String name = new String(path, StandardCharsets.ISO_8859_1);
+        if (length < Long.BYTES || !(name.endsWith(".br") || name.endsWith(".brotli"))) {
+            return false;
+        }
+        long bits = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong();
+        int windowBits = (bits & 1) == 0 ? 1 : (bits & 0xe) != 0 ? 4 : 7;
+        bits >>>= windowBits;
+        boolean isLast = (bits & 1) != 0;
+        boolean isEmpty = isLast && (bits & 2) != 0;
+        bits >>>= isLast ? 2 : 1;
+        int lengthBits = 16 + 4 * (int) (bits & 3); // 28 marks metadata
+        long plain = ((bits >>> 2) & ((1L << lengthBits) - 1)) + 1;
+        boolean isStored = !isLast && ((bits >>> (2 + lengthBits)) & 1) != 0;
+        return !isEmpty
+                && lengthBits < 28
+                && (!isLast || plain >= length)
+                && plain <= (long) length * (isStored ? 1 : MAX_BROTLI_RATIO);
     }
 
     private static boolean hasRandomBytes(byte[] bytes, int length) {

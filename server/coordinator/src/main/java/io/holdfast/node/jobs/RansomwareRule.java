@@ -79,7 +79,8 @@ final class RansomwareRule {
                         .orElse(0);
         long usual =
                 Math.min(TIMES_USUAL * median, median + Math.max(MIN_FILES, (files - median) / 2));
-        return count.applyAsLong(changes) > Math.max(usual, precedent + precedent / 2);
+        long allowed = Math.min(TIMES_USUAL * precedent, precedent + (files - precedent) / 2);
+        return count.applyAsLong(changes) > Math.max(usual, allowed);
     }
 
     private static String share(long files, long all) {

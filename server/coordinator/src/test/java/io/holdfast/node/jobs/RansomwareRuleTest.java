@@ -49,14 +49,16 @@ class RansomwareRuleTest {
     @Test
     void aFalseAlarmThatWasMarkedGoodIsNotRepeated() {
         CleanBackup accepted = new CleanBackup(encrypted(100), true);
-        assertThat(isSuspect(150, 1000, accepted, night(0), night(0))).isFalse();
-        assertThat(isSuspect(151, 1000, accepted, night(0), night(0))).isTrue();
+        assertThat(isSuspect(300, 1000, accepted, night(0), night(0))).isFalse();
+        assertThat(isSuspect(301, 1000, accepted, night(0), night(0))).isTrue();
     }
 
     @Test
     void aLargeFalseAlarmDoesNotHideALaterAttack() {
         CleanBackup accepted = new CleanBackup(encrypted(950), true);
         assertThat(isSuspect(900, 1000, accepted, night(0), night(0))).isTrue();
+        assertThat(isSuspect(31, 40, new CleanBackup(encrypted(20), true), night(0), night(0)))
+                .isTrue();
     }
 
     @Test
