@@ -93,4 +93,26 @@ class SqliteIT extends DatabaseServers {
                     .isEqualTo("7\napp/db nobody 640");
         }
     }
+
+    @Test
+    void aDeletedDatabaseComesBackWithItsOwner() throws Exception {
+        for (String owner : List.of("4711:4712", "65534:65534")) {
+            client.sh(
+                    "sqlite3 owned 'CREATE TABLE t (n)'; chmod 660 owned; chown "
+                            + owner
+                            + " owned");
+            Backup backup = client.backup(source("owned")).complete();
+            client.sh("rm owned");
+
+            complete(client.restore(backup, source("owned")));
+            assertThat(client.sh("stat -c '%u:%g %a' owned; rm owned")).isEqualTo(owner + " 660");
+
+            client.restore(backup, source("owned"), client::foreign);
+            assertThat(client.sh("stat -c '%u:%g %a' owned; rm owned")).isEqualTo("0:0 600");
+
+            client.sh("install -d -o daemon theirs; rm -f theirs/db");
+            assertThat(client.restore(backup, source("theirs/db")).log.toString())
+                    .contains("chown");
+        }
+    }
 }

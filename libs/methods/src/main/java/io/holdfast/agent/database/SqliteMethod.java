@@ -170,6 +170,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                     "mode",
                     Integer.toOctalString(
                             (int) Files.getAttribute(place.file(), "unix:mode") & 0666));
+            SqliteFileOwner.note(place.file(), dump);
             dump.add(DATABASE, place.tool("cat", file));
             reader.tell("COMMIT;\n");
             reader.finish();
@@ -228,6 +229,9 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                                 .filter(bits -> !stored.foreign() && bits.matches("[0246]{3}"))
                                 .orElse("600");
                 place.tool("chmod", mode, fresh).text(monitor, "");
+                if (!stored.foreign()) {
+                    SqliteFileOwner.restore(stored, place.tool("chown"), fresh);
+                }
                 place.tool("sync", fresh).text(monitor, "");
                 place.tool("ln", "-T", fresh, file).text(monitor, "");
                 place.tool("sync", folder.toString()).text(restore.lasting(), "");
