@@ -227,11 +227,11 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 : Optional.of(Math.max(0, Long.parseLong(files.get(at))));
     }
 
-    /** Whether a piece has nothing at all of one of its several sources. */
+    /** Whether a piece has no files or dump at all of one of its sources. */
     static boolean hasFailed(CatalogRecord row, String source) {
         int at =
                 row.optional()
-                        .getOrDefault(CatalogRecord.SOURCES, "")
+                        .getOrDefault(CatalogRecord.SOURCES, row.dataPiece())
                         .lines()
                         .toList()
                         .indexOf(source);

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,9 @@ final class NamedSourcePlanner {
 
     /** The method that also restores one disk of a guest. */
     private static final String DISK = "disk";
+
+    private static final Pattern DEVICE_OR_IMAGE =
+            Pattern.compile("/dev/(?!shm\\b).+|/.*\\.(?i:img|raw|qcow2?|iso|vmdk|vdi|vhdx?)");
 
     private NamedSourcePlanner() {}
 
@@ -56,6 +60,9 @@ final class NamedSourcePlanner {
      */
     static List<String> wanted(
             CatalogRecord row, String target, @Nullable String from, List<String> chosen) {
+        sourceAt(row, path(row, from))
+                .map(Source::parse)
+                .ifPresent(source -> requireFolderIsMeant(source, target));
         Optional<String> named = namedIn(row).findFirst();
         boolean inPlace =
                 target.equals("/") && row.root().equals("/") && (from == null || from.isEmpty());
@@ -76,6 +83,20 @@ final class NamedSourcePlanner {
                 named.get() + " has no original location among the client's files",
                 "Restore its files to a new folder. Or restore it with its own method: "
                         + command(row, named.get()));
+    }
+
+    /** Refuses to restore a disk's files into a folder that has the name of a device or image. */
+    private static void requireFolderIsMeant(Source source, String target) {
+        if (readsDumpsOf(DISK, source.method())
+                && (target.equals(source.what()) || DEVICE_OR_IMAGE.matcher(target).matches())
+                && !target.endsWith("/")) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "%s would become a folder with the files of %s".formatted(target, source),
+                    "For a device or image, write the target as disk://"
+                            + target
+                            + ". For a folder, end it with a slash");
+        }
     }
 
     /** The sources that are the client's own files, below {@code /}. */

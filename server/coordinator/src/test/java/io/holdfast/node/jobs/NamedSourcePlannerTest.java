@@ -88,6 +88,23 @@ class NamedSourcePlannerTest {
     }
 
     @Test
+    void noFolderIsMadeWhereADeviceOrAnImageIsMeant() {
+        CatalogRecord disk = piece("disk:///srv/volume");
+        for (String target : List.of("/dev/vg0/new", "/srv/copy.QCOW2", "/srv/volume")) {
+            assertThatThrownBy(() -> restore(disk, target, ""))
+                    .hasMessageContaining("would become a folder");
+        }
+        for (String folder : List.of("/srv/copy", "/dev/shm/copy", "/srv/copy.img/")) {
+            assertThat(output(restore(disk, folder, "")).location()).isEqualTo(folder);
+        }
+        CatalogRecord both = piece("/etc", "libvirt://web");
+        assertThatThrownBy(() -> restore(both, "/srv/web.img", "libvirt:/web"))
+                .hasMessageContaining("would become a folder");
+        assertThat(output(restore(both, "/srv/web.img", "etc")).location())
+                .isEqualTo("/srv/web.img");
+    }
+
+    @Test
     void aBackupOfAllFilesIsNoneOfTheDatabase() {
         Identifier all = backup("/").job().pairs().getFirst().input();
         Identifier both = backup("/", "postgres://orders").job().pairs().getFirst().input();
@@ -113,6 +130,7 @@ class NamedSourcePlannerTest {
     void logsGoOnFromTheLastBackupThatHasTheDump() {
         JobRecord has = cluster.complete(backup("/etc", "mariadb://shop"));
         cluster.complete(backup("/etc", "mariadb://shop"), 1, Map.of("sourceFiles", "1\n-1"));
+        cluster.complete(backup("mariadb://shop"), 1, Map.of("sourceFiles", "-1"));
         cluster.complete(backup("/etc"));
         assertThat(order(backup("mariadb://shop")).getBefore())
                 .isEqualTo(WireCodec.bytes(has.pieceHeader().orElseThrow()));
