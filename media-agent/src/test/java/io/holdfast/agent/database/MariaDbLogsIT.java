@@ -304,4 +304,27 @@ class MariaDbLogsIT extends DatabaseServers {
                 .asString()
                 .contains("XA transaction", "missing");
     }
+
+    @Test
+    void theLogsAreFetchedThoughABrokenViewStopsTheDump() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE garage; USE garage; CREATE TABLE t AS SELECT 1 x; CREATE VIEW v AS SELECT x FROM t");
+        Backup first = client.backup("mariadb://garage").complete();
+        maria("garage", "INSERT INTO t VALUES (2)");
+        Instant whole = moment();
+        maria("garage", "DROP TABLE t");
+
+        Backup logs = client.after(first, "mariadb://garage");
+
+        assertThat(logs.outcome().getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(logs.outcome().getSourceFilesList()).as("no good backup").containsExactly(-1L);
+        assertThat(failed(client.restore(logs, "mariadb://garage2")))
+                .contains("only logs", "--until");
+        complete(client.restore(logs, "mariadb://garage2?until:" + whole));
+        assertThat(maria("garage2", "SELECT sum(x) FROM v")).isEqualTo("3");
+
+        maria("", "RESET MASTER");
+        assertThat(failed(client.after(first, "mariadb://garage").run())).contains("garage.v");
+    }
 }

@@ -15,6 +15,13 @@ public final class SettingsFile {
             Pattern.compile(
                     "\\h*+(?<quote>[\"']?)(?<value>.*?)\\k<quote>(?:\\h++[#;](?!\\d).*|\\h*+)");
 
+    private static final Pattern SECTION = Pattern.compile("(\\[[\\w.-]+])\\h*(?:[#;].*)?");
+
+    /** The sections of a {@code my.cnf} that describe a client's connection. Another one's {@code user} or {@code host} means something else. */
+    private static final Pattern CLIENT_SECTION =
+            Pattern.compile(
+                    "(?i)\\[(client(-server|-mariadb)?|mysql(dump)?|mariadb-(client|dump))]");
+
     private SettingsFile() {}
 
     /** The settings; none if the file is missing. See {@link AgentAllowListFiles#require} for {@code top}. */
@@ -22,6 +29,15 @@ public final class SettingsFile {
             throws IOException {
         Map<String, String> settings = new HashMap<>();
         for (String line : AgentAllowListFiles.lines(file, top)) {
+            Matcher section = SECTION.matcher(line);
+            if (section.matches() && !CLIENT_SECTION.matcher(section.group(1)).matches()) {
+                throw new JobFailed(
+                        "%s has the section %s, which is not for a client. Remove it, with its lines"
+                                .formatted(file, section.group(1)));
+            }
+            if (section.matches() || line.startsWith(";")) {
+                continue;
+            }
             String[] parts = line.split("=", 2);
             if (parts.length < 2 || !keys.contains(parts[0].strip())) {
                 // The line is not repeated: it may be a password.

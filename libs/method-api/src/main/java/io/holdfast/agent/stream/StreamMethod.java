@@ -44,9 +44,14 @@ public interface StreamMethod extends Method {
                         List.of("overwrite", "from", "without"));
     }
 
+    /** The backup of a job's only source. */
+    static Transfer transfer(Backup backup, Dumper dumper) {
+        return StreamBackup.ofOne(backup, dumper);
+    }
+
     @Override
     default Transfer source(Backup backup) {
-        return StreamBackup.ofOne(backup, dump(backup.input()));
+        return transfer(backup, dump(backup.input()));
     }
 
     @Override

@@ -47,7 +47,19 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     @Override
+    public Transfer source(Backup backup) {
+        MariaDbLogsOnlyBackup fallback = new MariaDbLogsOnlyBackup();
+        return fallback.reporting(
+                StreamMethod.transfer(backup, dumper(backup.input(), Optional.of(fallback))));
+    }
+
+    @Override
     public Dumper dump(Identifier input) {
+        return dumper(input, Optional.empty());
+    }
+
+    /** @param fallback present if this is the job's only source */
+    private Dumper dumper(Identifier input, Optional<MariaDbLogsOnlyBackup> fallback) {
         String database = database(input);
         return dump -> {
             MariaDbClientRunner server = server(input);
@@ -57,14 +69,27 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 user.check(server, dump);
                 dump(server, database, dump);
             } catch (JobFailed e) {
-                throw withNextStep(e, user);
+                JobFailed failure = withNextStep(e, user);
+                if (!isBrokenView(e) || server.isMySql()) {
+                    throw failure;
+                }
+                fallback.orElseThrow(() ->
+                                new JobFailed(
+                                        failure.getMessage()
+                                                + ". To fetch its logs for --until, back it up alone, with --source"))
+                        .add(server, database, dump, failure);
             }
         };
     }
 
+    private static boolean isBrokenView(JobFailed failure) {
+        String said = String.valueOf(failure.getMessage());
+        return said.contains("references invalid table") || said.contains("as a definer");
+    }
+
     private static JobFailed withNextStep(JobFailed failure, MariaDbVisibilityCheck user) {
         String said = String.valueOf(failure.getMessage());
-        if (said.contains("references invalid table") || said.contains("as a definer")) {
+        if (isBrokenView(failure)) {
             return new JobFailed(
                     said
                             + ". No dump can be made while a view is broken: create its definer, repair it with CREATE OR REPLACE VIEW, or drop it, and back up again");
@@ -101,8 +126,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private MariaDbClientRunner server(Identifier identifier) throws IOException {
-        return new MariaDbClientRunner(
-                DatabaseConnectionConfig.of(home, name, identifier), name.equals("mysql"), "", "");
+        return MariaDbPassword.resolve(
+                new MariaDbClientRunner(
+                        DatabaseConnectionConfig.of(home, name, identifier),
+                        name.equals("mysql"),
+                        "",
+                        ""));
     }
 
     private String database(Identifier identifier) {

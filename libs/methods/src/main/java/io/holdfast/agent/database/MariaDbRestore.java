@@ -58,6 +58,10 @@ final class MariaDbRestore {
             MariaDbStagingSwap.requireReplaceable(server, target, monitor);
         }
         StoredDump base = PitrLogs.base(dump, until);
+        if (!base.names().contains(MariaDbMethod.DUMP) && base.note(PitrLogs.TAKEN).isPresent()) {
+            throw new JobFailed(
+                    "This backup has only logs; nothing was restored. Name a time with --until, or an earlier backup");
+        }
         String collation = RestoreUndoLog.word(base, "collation");
         String original =
                 base.note("name")

@@ -1,0 +1,51 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * The fallback of one job whose database cannot be dumped, as after {@code DROP TABLE} under a view. It stores the previous dump and
+ * the logs since, which is what {@code --until} needs. The source is reported as failed, so the backup does not count as good.
+ */
+final class MariaDbLogsOnlyBackup {
+    /** The size that an outcome gives a source that has failed. */
+    private static final long FAILED = -1;
+
+    private Optional<String> warning = Optional.empty();
+
+    /** @throws JobFailed the dump's failure, if there are no logs to store either */
+    void add(MariaDbClientRunner server, String database, DumpWriter dump, JobFailed failure)
+            throws IOException {
+        Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, dump.monitor());
+        StoredDump before = dump.before().filter(_ -> logs.isPresent()).orElseThrow(() -> failure);
+        String position = before.note(PitrLogs.POSITION).orElseThrow(() -> failure);
+        PitrLogs.noteEnd(dump, () -> server.sql(dump.monitor(), "", "SELECT UNIX_TIMESTAMP()"));
+        DumpWriter earlier = dump.folder("before");
+        try {
+            logs.orElseThrow().add(database, position, earlier.folder("logs"));
+        } catch (JobFailed e) {
+            dump.monitor().say("logs", "none follow the previous backup: " + e.getMessage());
+            throw failure;
+        }
+        earlier.keep(before);
+        warning =
+                Optional.of(
+                        "This backup has no new dump, only logs for --until. "
+                                + failure.getMessage());
+        warning.ifPresent(dump.monitor()::warn);
+    }
+
+    /** Wraps the job's transfer, so that its outcome shows the fallback. */
+    Method.Transfer reporting(Method.Transfer transfer) {
+        return (storage, monitor) -> {
+            Outcome.Builder outcome = transfer.run(storage, monitor);
+            warning.ifPresent(text -> outcome.setSourceFiles(0, FAILED).setMessage(text));
+            return outcome;
+        };
+    }
+}
