@@ -26,6 +26,30 @@ class PostgresIT extends DatabaseServers {
     }
 
     @Test
+    void skipFailedRestoresAllButTheRowsOfAViewThatCannotBeRefreshed() throws Exception {
+        pg("postgres", "CREATE DATABASE library");
+        pg(
+                "library",
+                """
+                CREATE TABLE loans AS SELECT generate_series(1, 500) id;
+                CREATE FUNCTION lent() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM loans';
+                CREATE MATERIALIZED VIEW busy AS SELECT lent();
+                """);
+        Backup backup = client.backup("postgres://library").complete();
+
+        assertThat(failed(client.restore(backup, "postgres://library2")))
+                .contains("busy", "skip-failed");
+        assertThat(
+                        client.restore(backup, "postgres://library2?skip-failed")
+                                .logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("busy");
+
+        assertThat(pg("library2", "REFRESH MATERIALIZED VIEW busy; TABLE busy")).isEqualTo("500");
+    }
+
+    @Test
     void postgresComesBackWithAllThatItHadUnderAnotherName() throws Exception {
         pg(
                 "postgres",
