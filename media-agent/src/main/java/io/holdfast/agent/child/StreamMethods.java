@@ -15,7 +15,7 @@ public final class StreamMethods {
     /** @param home the agent's folder */
     public static List<Method> builtIn(Path home, String version) {
         List<Method> methods = new ArrayList<>(DatabaseMethods.methods(home, version));
-        methods.add(new DiskMethod(version));
+        methods.add(new DiskMethod(version, home));
         methods.add(new LibvirtMethod(version, home));
         return methods;
     }

@@ -1,6 +1,7 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.files.BlockFile;
+import io.holdfast.agent.files.ImageLock;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.DumpWriter;
@@ -17,8 +18,12 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Optional;
 
-/** The method {@code disk:///PATH}: a block device or an image file. As a target, it also takes one disk of a guest. */
-public record DiskMethod(String version) implements StreamMethod {
+/**
+ * The method {@code disk:///PATH}: a block device or an image file. As a target, it also takes one disk of a guest.
+ *
+ * @param home the agent's folder
+ */
+public record DiskMethod(String version, Path home) implements StreamMethod {
     private static final String STREAM = "disk" + ImageRestorer.SUFFIX;
     private static final String FORMAT = "format";
     private static final String DISK = "disk";
@@ -66,39 +71,42 @@ public record DiskMethod(String version) implements StreamMethod {
                 throw new JobFailed("There is no device or image " + image.path());
             }
             requireOwnLinks(image.path());
-            boolean isDevice = BlockFile.isDevice(image.path());
+            DiskUsers users = new DiskUsers(image.path().toRealPath(), home, dump.monitor());
+            boolean wasInUse = users.mayWrite();
+            FileTime before = Files.getLastModifiedTime(image.path());
             if (image.format().equals(QemuImage.QCOW2)) {
                 image.read(dump.monitor(), disk -> dump.addImage(STREAM, disk, Optional.empty()));
             } else {
-                addRaw(image.path(), isDevice, dump);
+                addRaw(image.path(), dump);
+            }
+            boolean inUse = wasInUse || users.mayWrite();
+            if (inUse || !before.equals(Files.getLastModifiedTime(image.path()))) {
+                dump.monitor()
+                        .lacks(
+                                image.path()
+                                        + (inUse ? " was mounted or in use" : " was written")
+                                        + " while it was read, so its backup may be inconsistent. Back up a snapshot of it, or its guest as libvirt://NAME");
             }
         };
     }
 
-    private static void addRaw(Path path, boolean isDevice, DumpWriter dump) throws IOException {
-        boolean inUse = isDevice && BlockFile.isInUse(path);
-        FileTime before = Files.getLastModifiedTime(path);
+    private static void addRaw(Path path, DumpWriter dump) throws IOException {
         try (BlockFile disk = BlockFile.read(path)) {
-            if (startsAsQcow2(disk)) {
+            ImageHeader header = new ImageHeader(disk);
+            if (header.isQcow2()) {
                 dump.note(CONTAINS, QemuImage.QCOW2);
+            }
+            if (header.needsOtherFiles()) {
+                dump.monitor()
+                        .lacks(
+                                path
+                                        + " does not open without a backing file or data file, which its backup lacks. To get the whole disk, "
+                                        + (header.isQcow2()
+                                                ? "add ?format:qcow2 to the source"
+                                                : "back up its folder, or its guest as libvirt://NAME"));
             }
             dump.addImage(STREAM, disk, Optional.empty());
         }
-        if (inUse || !before.equals(Files.getLastModifiedTime(path))) {
-            dump.monitor()
-                    .warn(
-                            path
-                                    + (inUse
-                                            ? " is mounted or in use"
-                                            : " was written while it was read")
-                                    + ", so its backup may be inconsistent. Back up a snapshot of it, or its guest as libvirt://NAME");
-        }
-    }
-
-    private static boolean startsAsQcow2(BlockFile disk) throws IOException {
-        byte[] magic = new byte[4];
-        disk.read(0, magic, (int) Math.min(magic.length, disk.size()));
-        return magic[0] == 'Q' && magic[1] == 'F' && magic[2] == 'I' && magic[3] == (byte) 0xfb;
     }
 
     /** Devices are usually named through links, but a user's link could lead the agent to any file. */
@@ -131,8 +139,7 @@ public record DiskMethod(String version) implements StreamMethod {
         return disk.get() + ImageRestorer.SUFFIX;
     }
 
-    private static String restore(StoredDump stored, String stream, QemuImage image)
-            throws IOException {
+    private String restore(StoredDump stored, String stream, QemuImage image) throws IOException {
         requireOwnLinks(image.path());
         boolean exists = Files.exists(image.path());
         Path path = exists ? image.path().toRealPath() : image.path();
@@ -143,14 +150,9 @@ public record DiskMethod(String version) implements StreamMethod {
                     (isDevice ? path + " is a device" : "This backup has the bytes of a qcow2 file")
                             + "; nothing was restored. Add ?format:raw to the target");
         }
-        boolean isBelowDev = path.startsWith("/dev") && !path.startsWith("/dev/shm");
-        if (!exists && (isBelowDev || !Files.isDirectory(path.resolveSibling("")))) {
-            throw new JobFailed(
-                    "There is no %s; nothing was restored. Create it first"
-                            .formatted(
-                                    isBelowDev ? "device " + path : "folder " + path.getParent()));
-        }
-        if (exists && !stored.overwrite()) {
+        if (!exists) {
+            requireNewFile(path);
+        } else if (!stored.overwrite()) {
             throw new JobFailed(
                     image.path()
                             + " exists; nothing was restored. Name a new file with --target, or replace its contents with --overwrite");
@@ -158,17 +160,53 @@ public record DiskMethod(String version) implements StreamMethod {
         ImageRestorer restorer = new ImageRestorer(stored, stream);
         if (isDevice) {
             restorer.requireFits(path);
+        } else {
+            ImageRestorer.requireSpace(stored, List.of(stream), path.resolveSibling(""));
+            QemuImage.requirePrograms(image.format());
         }
-        if (!stored.dryRun() && isDevice) {
-            restorer.toRaw(path);
-        } else if (!stored.dryRun()) {
-            restorer.toFile(new QemuImage(path, image.format()));
+        try (ImageLock lock = exists ? new ImageLock(path) : null) {
+            if (lock != null) {
+                new DiskUsers(path, home, stored.monitor()).requireNone(lock);
+            }
+            if (!stored.dryRun() && isDevice) {
+                restorer.toRaw(path);
+            } else if (!stored.dryRun()) {
+                restorer.toFile(new QemuImage(path, image.format()));
+            }
         }
-        return "%s %s %s %s"
+        return "%s %s %s %s%s"
                 .formatted(
                         isDevice ? "Device" : "The " + image.format() + " image",
                         image.path(),
                         stored.dryRun() ? "would be" : "is",
-                        exists ? "replaced" : "restored");
+                        exists ? "replaced" : "restored",
+                        stored.note(CONTAINS).isPresent()
+                                ? ", with the bytes of a qcow2 file"
+                                : "");
+    }
+
+    /** Refuses a missing path that is meant as a device, or whose folder is missing too. */
+    private static void requireNewFile(Path path) throws IOException {
+        if (Files.isSymbolicLink(path)) {
+            throw new JobFailed(
+                    path
+                            + " is a broken symbolic link; nothing was restored. Create what it leads to, or remove it");
+        }
+        Path folder = path.resolveSibling("");
+        Path nearest = folder;
+        while (!Files.isDirectory(nearest)) {
+            nearest = nearest.resolveSibling("");
+        }
+        // Other file systems below /dev, such as /dev/shm, hold ordinary files.
+        Path devices = Path.of("/dev");
+        boolean isDevice =
+                nearest.toRealPath().startsWith(devices)
+                        && Files.getAttribute(nearest, "unix:dev")
+                                .equals(Files.getAttribute(devices, "unix:dev"));
+        if (isDevice || !nearest.equals(folder)) {
+            throw new JobFailed(
+                    "There is no %s; nothing was restored. Create it first"
+                            .formatted(isDevice ? "device " + path : "folder " + folder));
+        }
     }
 }

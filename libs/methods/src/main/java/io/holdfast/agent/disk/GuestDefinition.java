@@ -4,12 +4,12 @@ import io.holdfast.agent.piece.JobFailed;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilder;
@@ -37,7 +37,7 @@ final class GuestDefinition {
     private final Element domain;
 
     /**
-     * A disk that the guest can write.
+     * A disk or other medium.
      *
      * @param name its target, such as {@code vda}
      * @param path of its file or device; empty for a pool's volume or a network disk
@@ -88,8 +88,25 @@ final class GuestDefinition {
         return nodes(domain, path).stream().map(Node::getTextContent).distinct().toList();
     }
 
+    boolean has(String path) {
+        return !nodes(domain, path).isEmpty();
+    }
+
+    void set(String path, String text) {
+        nodes(domain, path).forEach(node -> node.setTextContent(text));
+    }
+
+    List<Disk> readOnlyMedia() {
+        return disks("devices/disk[source and readonly]");
+    }
+
+    /** The disks that the guest can write. */
     List<Disk> disks() {
-        return nodes(domain, WRITABLE).stream()
+        return disks(WRITABLE);
+    }
+
+    private List<Disk> disks(String path) {
+        return nodes(domain, path).stream()
                 .map(disk ->
                         new Disk(
                                 value(disk, "target/@dev"),
@@ -103,20 +120,11 @@ final class GuestDefinition {
                 .toList();
     }
 
-    /** The command of {@code virsh} that fails on a host without this guest's hypervisor, emulator or machine type. */
-    List<String> capabilitiesQuery() {
-        return List.of(
-                "domcapabilities",
-                "--virttype=" + value("@type"),
-                "--emulatorbin=" + value("devices/emulator"),
-                "--arch=" + value("os/type/@arch"),
-                "--machine=" + value("os/type/@machine"));
-    }
-
-    /** Makes it a copy that can run beside the original: libvirt gives it a new UUID and new MAC addresses. */
+    /** Makes it a copy that can run beside the original: it gets a new UUID, and new MAC addresses from libvirt. */
     void rename(String name) {
-        nodes(domain, "name").forEach(node -> node.setTextContent(name));
-        remove(domain, "uuid | hwuuid | sysinfo/system/entry[@name='uuid']");
+        set("name", name);
+        remove("hwuuid");
+        setUuid(UUID.randomUUID().toString());
         remove(domain, "devices/interface/mac | devices/interface/target");
     }
 
@@ -126,20 +134,27 @@ final class GuestDefinition {
     }
 
     void setNvram(Path file) {
-        nodes(domain, "os/nvram").forEach(node -> node.setTextContent(file.toString()));
+        nodes(domain, "os[not(nvram)]").forEach(os -> add((Element) os, "nvram"));
+        nodes(domain, "os/nvram").forEach(nvram -> ((Element) nvram).removeAttribute("type"));
+        set("os/nvram", file.toString());
+    }
+
+    /** Drops a path of its own from an emulated TPM, lest a copy write the original's state. */
+    void detachTpm() {
+        remove("devices/tpm/backend[@type='emulator']/source");
     }
 
     /**
      * Points its disks to restored qcow2 files. Other writable disks are removed, lest a copy write the original's.
      *
+     * @param present the read-only media that this host has
      * @param warn is told of each disk that the guest loses
      */
-    void setDisks(Map<String, Path> images, Consumer<String> warn) {
+    void setDisks(Map<String, Path> images, List<String> present, Consumer<String> warn) {
         List<String> unused = new ArrayList<>(images.keySet());
         for (Node node : nodes(domain, "devices/disk[source]")) {
             Element disk = (Element) node;
             String name = value(disk, "target/@dev");
-            String medium = value(disk, "source/@file | source/@dev");
             Path image = images.get(name);
             if (image != null) {
                 unused.remove(name);
@@ -153,19 +168,27 @@ final class GuestDefinition {
                 disk.setAttribute("type", "file");
                 add(disk, "source").setAttribute("file", image.toString());
                 nodes(disk, "driver/@type").forEach(type -> type.setTextContent(QemuImage.QCOW2));
-            } else if (nodes(disk, "readonly").isEmpty()
-                    || (!medium.isEmpty() && !Files.exists(Path.of(medium)))) {
+            } else if (!present.contains(name)) {
                 warn.accept(
                         "Disk "
                                 + name
                                 + " is not in this backup, and the guest is restored without it");
-                remove(disk, disk.getAttribute("device").equals("cdrom") ? "source" : ".");
+                disk.setAttribute("type", "file");
+                remove(
+                        disk,
+                        disk.getAttribute("device").equals("cdrom")
+                                ? "source | backingStore"
+                                : ".");
             }
         }
         unused.forEach(name ->
                 warn.accept(
                         "Disk %s was attached only to the running guest. It is restored as %s, and not attached"
                                 .formatted(name, images.get(name))));
+    }
+
+    void remove(String path) {
+        remove(domain, path);
     }
 
     private static void remove(Node from, String path) {

@@ -3,21 +3,29 @@ package io.holdfast.agent.disk;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.ErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Restores a guest into new qcow2 files, and defines it last. No existing file is changed, so a failure leaves the host as it was. */
+/** Restores a guest into new files, and defines it last. All checks come before the first write, and a dry run makes them too. */
 record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folder) {
-    private static final int MOST_DEFINITION_BYTES = 4 << 20;
-    private static final int MOST_NVRAM_BYTES = 64 << 20;
+    /** The word in a target that gives the guest the host's emulator and machine type. */
+    static final String ADAPT = "adapt";
+
+    /** The word in a target that writes the definition to a file instead. */
+    static final String NO_DEFINE = "no-define";
+
+    private static final int MAX_DEFINITION_BYTES = 4 << 20;
+    private static final int MAX_STATE_BYTES = 64 << 20;
 
     /** The names of the disks in a backup. */
     static List<String> disks(StoredDump stored) {
@@ -30,11 +38,11 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     static GuestDefinition definition(StoredDump stored) throws IOException {
         return new GuestDefinition(
                 new String(
-                        stored.bytes(GuestBackup.DEFINITION, MOST_DEFINITION_BYTES),
+                        stored.bytes(GuestBackup.DEFINITION, MAX_DEFINITION_BYTES),
                         StandardCharsets.UTF_8));
     }
 
-    String run() throws IOException {
+    String run(boolean adapts, boolean defines) throws IOException {
         stored.requireTrusted("A guest's definition can give it any file or device of its host");
         GuestDefinition guest = definition(stored);
         Optional<String> existing = host.guest(name);
@@ -44,34 +52,129 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                     "There is no folder %s for the disks; nothing was restored. Create it, or add ?folder:/PATH to the target"
                             .formatted(folder));
         }
-        if (!guest.value("name").equals(name)) {
-            guest.rename(name);
-        }
-        existing.ifPresent(guest::setUuid);
+        ImageRestorer.requireSpace(stored, stored.names(), folder);
+        QemuImage.requirePrograms(QemuImage.QCOW2);
+        setIdentity(guest, existing);
         Map<String, Path> images = new LinkedHashMap<>();
         disks(stored).forEach(disk -> images.put(disk, newFile(disk, ".qcow2")));
-        guest.setDisks(images, stored.monitor()::warn);
-        Path nvram = newFile("nvram", ".fd");
-        guest.setNvram(nvram);
-        host.lacks(guest)
-                .forEach(what ->
-                        stored.monitor().warn("To start the guest, this host lacks " + what));
-        if (!stored.dryRun()) {
-            write(guest, images, nvram);
+        guest.setDisks(images, presentMedia(guest), stored.monitor()::warn);
+        Map<GuestStateFile, Path> state = planState(guest);
+        checkHost(new HostCompatibility(host, guest), adapts, defines);
+        Optional<TpmState> tpm =
+                Optional.ofNullable(state.get(GuestStateFile.TPM))
+                        .map(file ->
+                                new TpmState(
+                                        file,
+                                        host.local(GuestStateFile.TPM.of(guest).orElseThrow())));
+        if (!defines || !Files.isWritable(host.local(LibvirtHost.STATE))) {
+            tpm.map(TpmState::instruction).ifPresent(stored.monitor()::warn);
+            tpm = Optional.empty();
         }
-        return "Guest %s %s %s, with its disks in %s%s"
+        Path xml = newFile("guest", ".xml");
+        if (!stored.dryRun()) {
+            write(images, state);
+            DurableFile.writePrivate(xml, guest.xml().getBytes(StandardCharsets.UTF_8));
+            if (defines) {
+                define(xml, tpm, guest.value("uuid"));
+            }
+        }
+        return "Guest %s %s %s, with its disks in %s%s%s"
                 .formatted(
                         name,
                         stored.dryRun() ? "would be" : "is",
-                        existing.isPresent() ? "replaced" : "restored",
+                        !defines
+                                ? "restored but not defined"
+                                : existing.isPresent() ? "replaced" : "restored",
                         folder,
-                        (oldImages.isEmpty()
-                                        ? ""
-                                        : ". Its former disks are kept: "
-                                                + String.join(", ", oldImages))
-                                + (stored.dryRun()
-                                        ? ""
-                                        : ". Start it with: virsh start '" + name + "'"));
+                        oldImages.isEmpty()
+                                ? ""
+                                : ". Its former disks are kept: " + String.join(", ", oldImages),
+                        stored.dryRun() ? "" : nextStep(defines, xml));
+    }
+
+    private String nextStep(boolean isDefined, Path xml) {
+        return (isDefined
+                        ? ". Start it with: virsh start '" + name + "'"
+                        : ". Edit " + xml + ", and give it to virsh define")
+                + (stored.note(GuestBackup.AUTOSTART).isPresent()
+                        ? ". The original started with its host; for that, run: virsh autostart '"
+                                + name
+                                + "'"
+                        : "");
+    }
+
+    private void setIdentity(GuestDefinition guest, Optional<String> existing) throws IOException {
+        Optional<String> renamed =
+                host.attempt("domname", "--domain=" + guest.value("uuid"))
+                        .filter(other -> !other.equals(name));
+        if (!guest.value("name").equals(name)) {
+            guest.rename(name);
+        } else if (renamed.isPresent()) {
+            guest.rename(name);
+            stored.monitor()
+                    .warn(
+                            "Guest %s has the UUID in this backup, so %s gets another, and new MAC addresses. To avoid that, undefine that guest before the restore"
+                                    .formatted(renamed.get(), name));
+        }
+        existing.ifPresent(guest::setUuid);
+        // libvirt makes a new generation id, by which Windows learns that it was rolled back.
+        guest.set("genid", "");
+    }
+
+    /** The guest's read-only media that this host has, or that are on the network. */
+    private List<String> presentMedia(GuestDefinition guest) throws IOException {
+        List<String> present = new ArrayList<>();
+        for (GuestDefinition.Disk medium : guest.readOnlyMedia()) {
+            try {
+                if (host.path(medium).map(Files::exists).orElse(true)) {
+                    present.add(medium.name());
+                }
+            } catch (JobFailed e) {
+                stored.monitor().say(medium.name(), String.valueOf(e.getMessage()));
+            }
+        }
+        return present;
+    }
+
+    /** Detaches the guest from the original's state files. @return where those in the backup are to be written */
+    private Map<GuestStateFile, Path> planState(GuestDefinition guest) {
+        guest.detachTpm();
+        Map<GuestStateFile, Path> files = new EnumMap<>(GuestStateFile.class);
+        for (GuestStateFile kind : GuestStateFile.values()) {
+            if (kind.of(guest).isEmpty()) {
+                continue;
+            }
+            Path file = newFile(kind.stream, kind.extension);
+            if (kind == GuestStateFile.NVRAM) {
+                guest.setNvram(file);
+            }
+            if (stored.names().contains(kind.stream)) {
+                files.put(kind, file);
+            } else {
+                stored.monitor().warn(kind.missing());
+            }
+        }
+        return files;
+    }
+
+    private void checkHost(HostCompatibility compatibility, boolean adapts, boolean defines)
+            throws IOException {
+        if (adapts) {
+            compatibility.adapt(stored.monitor()::warn);
+        }
+        if (!defines) {
+            return;
+        }
+        Optional<String> refusal = compatibility.refusal(stored.monitor()::warn);
+        if (refusal.isPresent()) {
+            throw new JobFailed(
+                    "This host cannot define guest %s; nothing was restored. Add ?%s to the target to use the host's emulator and machine type, or ?%s to get the disks and an XML file to edit. %s"
+                            .formatted(name, ADAPT, NO_DEFINE, refusal.get()));
+        }
+        compatibility
+                .lacks()
+                .forEach(what ->
+                        stored.monitor().warn("To start the guest, this host lacks " + what));
     }
 
     /** @return the files of the existing guest's disks */
@@ -83,15 +186,18 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                             + " exists; nothing was restored. Name another one with --target, or replace it with --overwrite");
         }
         GuestDefinition old = new GuestDefinition(host.virsh("dumpxml", uuid));
-        // Saved memory would be resumed over other disks, and corrupt them.
-        if (!old.value("@id").isEmpty()
-                || host.virsh("list", "--all", "--with-managed-save", "--uuid").contains(uuid)) {
+        if (isInUse(uuid)) {
             throw new JobFailed(
                     "Guest "
                             + name
                             + " is running or saved; nothing was restored. Shut it down first");
         }
         return old.disks().stream().map(disk -> disk.path() + disk.volume()).toList();
+    }
+
+    /** A saved guest counts: its memory would be resumed over other disks, and corrupt them. */
+    private boolean isInUse(String uuid) throws IOException {
+        return host.virsh("list", "--uuid").contains(uuid) || host.savedGuests().contains(uuid);
     }
 
     private Path newFile(String part, String extension) {
@@ -102,7 +208,8 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                 : plain;
     }
 
-    private void write(GuestDefinition guest, Map<String, Path> images, Path nvram)
+    /** Writes all files, or none. */
+    private void write(Map<String, Path> images, Map<GuestStateFile, Path> state)
             throws IOException {
         List<Path> undo = new ArrayList<>();
         try {
@@ -111,23 +218,35 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                         .toFile(new QemuImage(disk.getValue(), QemuImage.QCOW2));
                 undo.add(disk.getValue());
             }
-            if (stored.names().contains(GuestBackup.NVRAM)) {
-                DurableFile.writePrivate(nvram, stored.bytes(GuestBackup.NVRAM, MOST_NVRAM_BYTES));
-                undo.add(nvram);
+            for (Map.Entry<GuestStateFile, Path> file : state.entrySet()) {
+                DurableFile.writePrivate(
+                        file.getValue(), stored.bytes(file.getKey().stream, MAX_STATE_BYTES));
+                undo.add(file.getValue());
             }
             stored.monitor().checkCancelled();
-            try {
-                host.withInput(guest.xml(), "define", "/dev/stdin");
-            } catch (JobFailed e) {
-                throw new JobFailed(
-                        e.getMessage()
-                                + ". Nothing was restored. To define the guest by hand, restore its disks to disk:///PATH");
-            }
             undo.clear();
         } finally {
             for (Path file : undo) {
                 Files.deleteIfExists(file);
             }
         }
+    }
+
+    private void define(Path xml, Optional<TpmState> tpm, String uuid) throws IOException {
+        try {
+            if (isInUse(uuid)) {
+                throw new JobFailed("The guest was started during the restore; shut it down first");
+            }
+            host.virsh("define", xml.toString());
+            if (tpm.isPresent()) {
+                tpm.get().install(stored);
+            }
+        } catch (IOException e) {
+            tpm.map(TpmState::instruction).ifPresent(stored.monitor()::warn);
+            throw new JobFailed(
+                    "The files of guest %s are restored, but it could not be set up. Edit %s, and give it to virsh define. %s"
+                            .formatted(name, xml, ErrorText.of(e)));
+        }
+        Files.delete(xml);
     }
 }

@@ -41,13 +41,13 @@ final class GuestSnapshot implements AutoCloseable {
         this.uuid = guest.value("uuid");
         this.disks = disks;
         this.monitor = monitor;
-        this.socket = host.writableBy(guest.value("@id")).resolve("holdfast-" + uuid);
+        this.socket = host.socket(guest);
     }
 
     /** Ends the job of an agent that was killed. Another program's job stays, and {@link #take} then fails. */
     void abortLeftover() throws IOException {
         if (host.attempt("backup-dumpxml", uuid)
-                .filter(job -> job.contains(socket.getFileName().toString()))
+                .filter(job -> job.contains("holdfast-" + uuid))
                 .isPresent()) {
             host.virsh("domjobabort", uuid);
         }
@@ -118,7 +118,7 @@ final class GuestSnapshot implements AutoCloseable {
                 Files.writeString(xml, checkpointXml(checkpoint, tracked));
                 words.add(xml.toString());
             }
-            Files.deleteIfExists(socket);
+            Files.deleteIfExists(host.local(socket));
             host.withInput(backupXml(since, wanted), words.toArray(String[]::new));
             begun = true;
             incremental = wanted;
@@ -152,7 +152,7 @@ final class GuestSnapshot implements AutoCloseable {
                                     .formatted(escaped(since), BITMAP + name)
                             : "backupmode='full'";
             Path scratch = scratch(disk);
-            Files.deleteIfExists(scratch); // of a host that has crashed
+            Files.deleteIfExists(host.local(scratch)); // of a host that has crashed
             xml.append(
                     "<disk name='%s' type='file' %s><scratch file='%s'/></disk>"
                             .formatted(name, mode, escaped(scratch)));
@@ -163,11 +163,12 @@ final class GuestSnapshot implements AutoCloseable {
     /** By default beside an image file, where there is room for a guest's data. */
     private Path scratch(GuestDefinition.Disk disk) {
         Path image = Path.of(disk.path());
-        return (host.scratch().isEmpty() && Files.isRegularFile(image) ? image : socket)
-                .resolveSibling("holdfast-" + uuid + "-" + disk.name() + ".scratch");
+        return host.scratch()
+                .orElse((Files.isRegularFile(image) ? image : socket).resolveSibling(""))
+                .resolve("holdfast-" + uuid + "-" + disk.name() + ".scratch");
     }
 
-    private static String escaped(Object text) {
+    static String escaped(Object text) {
         return XmlEscapers.xmlAttributeEscaper().escape(text.toString());
     }
 
@@ -178,7 +179,10 @@ final class GuestSnapshot implements AutoCloseable {
 
     NbdClient open(String disk) throws IOException {
         return NbdClient.connect(
-                socket, disk, disk, Optional.of(BITMAP + disk).filter(_ -> hasBitmap(disk)));
+                host.local(socket),
+                disk,
+                disk,
+                Optional.of(BITMAP + disk).filter(_ -> hasBitmap(disk)));
     }
 
     @Override
@@ -188,7 +192,7 @@ final class GuestSnapshot implements AutoCloseable {
         }
         try {
             abortLeftover();
-            Files.deleteIfExists(socket);
+            Files.deleteIfExists(host.local(socket));
         } catch (JobFailed e) {
             monitor.warn(
                     "The guest's backup job goes on, and its scratch files grow: %s. Run: virsh domjobabort %s"

@@ -2,6 +2,7 @@ package io.holdfast.agent.disk;
 
 import io.holdfast.agent.files.BlockFile;
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.stream.ImageSize;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.common.DurableFile;
 import java.io.IOException;
@@ -12,17 +13,55 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Set;
 
 /** Writes one disk of a backup to a device or an image file. */
 record ImageRestorer(StoredDump stored, String stream) {
     /** The end of the name of every disk's stream. */
     static final String SUFFIX = ".raw";
 
+    /** File systems that neither compress nor grow, so that their free space says what fits. */
+    private static final Set<String> FIXED_SIZE =
+            Set.of("ext2", "ext3", "ext4", "xfs", "tmpfs", "vfat", "exfat");
+
+    /** Refuses a folder that cannot take these disks as new files. */
+    static void requireSpace(StoredDump stored, List<String> streams, Path folder)
+            throws IOException {
+        if (!Files.isWritable(folder)) {
+            throw new JobFailed(
+                    "The agent cannot write to "
+                            + folder
+                            + "; nothing was restored. Name another folder");
+        }
+        Files.deleteIfExists(partial(stored, folder)); // of this job, before a restart
+        long needed =
+                streams.stream()
+                        .flatMap(stream -> ImageSize.of(stored, stream).stream())
+                        .mapToLong(ImageSize::dataBytes)
+                        .sum();
+        long free = folder.toFile().getFreeSpace();
+        if (needed > free) {
+            String shortage =
+                    "%s has %d bytes free, and the data takes %d".formatted(folder, free, needed);
+            if (FIXED_SIZE.contains(Files.getFileStore(folder).type())) {
+                throw new JobFailed(
+                        shortage + "; nothing was restored. Free up space, or name another folder");
+            }
+            stored.monitor()
+                    .warn(shortage + ". It fits only if that file system compresses or grows");
+        }
+    }
+
+    private static Path partial(StoredDump stored, Path folder) {
+        return folder.resolve(".holdfast_new_" + stored.job());
+    }
+
     /** The restore to a device has no undo, so all that can be checked is checked first. */
     void requireFits(Path device) throws IOException {
-        if (BlockFile.isInUse(device)) {
+        if (DiskUsers.isReadOnly(device)) {
             throw new JobFailed(
-                    device + " is mounted or otherwise in use; nothing was restored. Unmount it");
+                    device + " is read-only for the agent; nothing was restored. Make it writable");
         }
         try (BlockFile target = BlockFile.read(device)) {
             if (target.size() < stored.imageBytes(stream)) {
@@ -43,8 +82,7 @@ record ImageRestorer(StoredDump stored, String stream) {
     /** The file appears only when it is whole. One that it replaces passes on its owner and mode. */
     void toFile(QemuImage image) throws IOException {
         Path path = image.path();
-        Path partial = path.resolveSibling(".holdfast_new_" + stored.job());
-        Files.deleteIfExists(partial); // of this job, before the agent was restarted
+        Path partial = partial(stored, path.resolveSibling(""));
         Files.createFile(
                 partial,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));

@@ -10,13 +10,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /** This machine's libvirt, through {@code virsh}, with the settings of {@code libvirt.conf} in the agent's folder. */
 final class LibvirtHost {
-    private static final Path STATE = Path.of("/var/lib/libvirt/qemu");
+    /** The folder of libvirt's own files, as libvirt names it. */
+    static final Path STATE = Path.of("/var/lib/libvirt");
+
+    private static final String SETTINGS = "libvirt.conf";
 
     private final Path file;
     private final Map<String, String> settings;
@@ -25,9 +29,23 @@ final class LibvirtHost {
     private final JobMonitor quiet = new JobMonitor((_, _, _) -> {});
 
     LibvirtHost(Path home) throws IOException {
-        this.file = home.resolve("libvirt.conf");
-        this.settings = SettingsFile.read(file, file, List.of("uri", "images", "scratch"));
+        this.file = home.resolve(SETTINGS);
+        this.settings = SettingsFile.read(file, file, List.of("uri", "images", "scratch", "state"));
         quiet.allowSilence(Duration.ofMinutes(2));
+    }
+
+    /** Whether the agent has settings for libvirt, or may manage the system's QEMU guests. */
+    static boolean isPresent(Path home) {
+        return Files.exists(home.resolve(SETTINGS))
+                || Files.isWritable(Path.of("/run/libvirt/qemu"));
+    }
+
+    /** Where the agent finds a file that libvirt names. */
+    Path local(Path path) {
+        return path.startsWith(STATE)
+                ? Path.of(settings.getOrDefault("state", STATE.toString()))
+                        .resolve(STATE.relativize(path))
+                : path;
     }
 
     /** Runs a command, and answers what it prints. */
@@ -63,6 +81,45 @@ final class LibvirtHost {
                 .findFirst();
     }
 
+    /** The UUIDs of the guests whose memory is saved, and resumed at their next start. */
+    List<String> savedGuests() throws IOException {
+        return virsh("list", "--all", "--with-managed-save", "--uuid")
+                .lines()
+                .map(String::strip)
+                .toList();
+    }
+
+    /** The files and devices of running and saved guests, each with its guest's name in quotes. */
+    Map<Path, String> disksInUse() throws IOException {
+        List<String> lines =
+                new ArrayList<>(
+                        virsh("domstats", "--block", "--backing", "--nowait", "--list-active")
+                                .lines()
+                                .toList());
+        for (String uuid : savedGuests()) {
+            lines.addAll(virsh("domstats", "--block", "--backing", uuid).lines().toList());
+        }
+        Map<Path, String> disks = new HashMap<>();
+        String guest = "";
+        for (String line : lines) {
+            if (line.startsWith("Domain: ")) {
+                guest = line.substring(line.indexOf(' ') + 1);
+            } else if (line.matches(" *block\\.\\d+\\.path=/.+")) {
+                disks.put(Path.of(line.substring(line.indexOf('=') + 1)), guest);
+            }
+        }
+        return disks;
+    }
+
+    /** A disk's file or device; empty for a network disk. @throws JobFailed if its pool or volume is missing */
+    Optional<Path> path(GuestDefinition.Disk disk) throws IOException {
+        String path =
+                disk.volume().isEmpty()
+                        ? disk.path()
+                        : virsh("vol-path", "--pool=" + disk.pool(), "--vol=" + disk.volume());
+        return Optional.of(Path.of(path)).filter(Path::isAbsolute);
+    }
+
     /** The folder for the disks of restored guests. */
     Path images() {
         return Path.of(settings.getOrDefault("images", "/var/lib/libvirt/images"));
@@ -73,47 +130,29 @@ final class LibvirtHost {
         return Optional.ofNullable(settings.get("scratch")).map(Path::of);
     }
 
-    /** A folder that a running guest's QEMU may write: by default its own, which AppArmor and SELinux allow. */
-    Path writableBy(String domainId) throws IOException {
-        if (scratch().isPresent()) {
-            return scratch().get();
-        }
-        if (Files.isDirectory(STATE)) {
+    /** Where a running guest's QEMU may listen, as libvirt names it. AppArmor and SELinux allow only the guest's own folder. */
+    Path socket(GuestDefinition guest) throws IOException {
+        Path qemu = STATE.resolve("qemu");
+        if (Files.isReadable(local(qemu))) {
             try (DirectoryStream<Path> own =
-                    Files.newDirectoryStream(STATE, "domain-" + domainId + "-*")) {
+                    Files.newDirectoryStream(local(qemu), "domain-" + guest.value("@id") + "-*")) {
                 for (Path folder : own) {
-                    return folder;
+                    // Another libvirt's guest may have the same id. The folder has a shortened
+                    // name.
+                    String name = folder.getFileName().toString();
+                    if (("domain-" + guest.value("@id") + "-" + guest.value("name"))
+                                    .startsWith(name)
+                            && Files.isWritable(folder)) {
+                        return qemu.resolve(name, "holdfast.sock");
+                    }
                 }
             }
         }
-        throw new JobFailed(
-                "The guest has no folder in %s. Name one that QEMU may write as 'scratch' in %s"
-                        .formatted(STATE, file));
-    }
-
-    /** What this host lacks to start a guest; none of it stops a restore. */
-    List<String> lacks(GuestDefinition guest) throws IOException {
-        List<String> lacks = new ArrayList<>();
-        try {
-            virsh(guest.capabilitiesQuery().toArray(String[]::new));
-        } catch (JobFailed e) {
-            lacks.add("its type of machine (" + e.getMessage() + ")");
-        }
-        for (String network : guest.values("devices/interface/source/@network")) {
-            if (attempt("net-info", "--network=" + network).isEmpty()) {
-                lacks.add("the network " + network);
-            }
-        }
-        for (String bridge : guest.values("devices/interface[@type='bridge']/source/@bridge")) {
-            if (!Files.exists(Path.of("/sys/class/net", bridge))) {
-                lacks.add("the bridge " + bridge);
-            }
-        }
-        for (String file : guest.values("os/kernel | os/initrd | os/loader")) {
-            if (!Files.exists(Path.of(file))) {
-                lacks.add("the file " + file);
-            }
-        }
-        return lacks;
+        return scratch()
+                .orElseThrow(() ->
+                        new JobFailed(
+                                "The guest has no folder in %s. Name one that QEMU may write as 'scratch' in %s"
+                                        .formatted(local(qemu), file)))
+                .resolve("holdfast-" + guest.value("uuid"));
     }
 }

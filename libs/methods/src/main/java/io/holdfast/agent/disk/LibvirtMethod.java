@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
 public record LibvirtMethod(String version, Path home) implements StreamMethod {
     private static final String SKIP = "skip";
     private static final String FOLDER = "folder";
+    private static final String CHECKPOINTS = "checkpoints";
 
     /** Guests that this process backs up: a second job would take the first one's for a leftover. */
     private static final Set<String> BUSY = ConcurrentHashMap.newKeySet();
@@ -34,12 +35,14 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), List.of(SKIP));
+        return new Parameters(List.of(), List.of(SKIP, CHECKPOINTS));
     }
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), List.of(SKIP, FOLDER));
+        return StreamMethod.restoring(
+                List.of(GuestRestore.ADAPT, GuestRestore.NO_DEFINE),
+                List.of(SKIP, CHECKPOINTS, FOLDER));
     }
 
     private String guestName(Identifier place) {
@@ -55,9 +58,17 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
         String name = guestName(input);
         Set<String> skipped =
                 input.params().stream()
-                        .filter(Identifier.Param.KeyValue.class::isInstance)
+                        .filter(param ->
+                                param instanceof Identifier.Param.KeyValue pair
+                                        && pair.key().equals(SKIP))
                         .map(Identifier.Param::value)
                         .collect(Collectors.toSet());
+        String checkpoints = input.param(CHECKPOINTS).orElse("yes");
+        if (!List.of("yes", "no").contains(checkpoints)) {
+            throw RpcErrors.refused(
+                    "Refused " + input + ": 'checkpoints' is neither yes nor no",
+                    "Write libvirt://NAME?checkpoints:no");
+        }
         return dump -> {
             LibvirtHost host = new LibvirtHost(home);
             String uuid =
@@ -72,7 +83,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                         "Another job is backing up guest " + name + ". Wait for its end");
             }
             try {
-                new GuestBackup(host, uuid, dump).run(skipped);
+                new GuestBackup(host, uuid, dump).run(skipped, checkpoints.equals("yes"));
             } finally {
                 BUSY.remove(uuid);
             }
@@ -91,7 +102,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
         return stored -> {
             LibvirtHost host = new LibvirtHost(home);
             return new GuestRestore(host, stored, name, folder.map(Path::of).orElse(host.images()))
-                    .run();
+                    .run(output.has(GuestRestore.ADAPT), !output.has(GuestRestore.NO_DEFINE));
         };
     }
 
@@ -99,6 +110,6 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     public static List<String> lacks(Path home, StoredDump stored) throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         host.virsh("version");
-        return host.lacks(GuestRestore.definition(stored));
+        return new HostCompatibility(host, GuestRestore.definition(stored)).lacks();
     }
 }

@@ -29,6 +29,14 @@ record QemuImage(Path path, String format) {
         void on(NbdClient disk) throws IOException;
     }
 
+    /** Refuses a format whose programs are not installed. */
+    static void requirePrograms(String format) throws JobFailed {
+        if (!format.equals(RAW)) {
+            var _ = ExternalProgram.of("qemu-img").file();
+            var _ = ExternalProgram.of("qemu-nbd").file();
+        }
+    }
+
     void create(long size, JobMonitor monitor) throws IOException {
         ExternalProgram.of("qemu-img", "create", "-q", "-f", format, path.toString(), "" + size)
                 .text(monitor, "");
@@ -36,15 +44,29 @@ record QemuImage(Path path, String format) {
 
     /** Whether it can store a dirty bitmap, which only qcow2 of version 3 does. */
     boolean canTrackChanges(JobMonitor monitor) throws IOException {
-        if (!format.equals(QCOW2)) {
-            return false;
-        }
+        return format.equals(QCOW2) && !details(monitor).string("compat").equals("0.10");
+    }
+
+    /** The names of the dirty bitmaps that are stored in a qcow2 file. */
+    List<String> bitmaps(JobMonitor monitor) throws IOException {
+        return details(monitor).optional("bitmaps").map(JsonView::list).orElse(List.of()).stream()
+                .map(bitmap -> bitmap.string("name"))
+                .toList();
+    }
+
+    /** A cancel does not reach this, since it changes a guest's image. */
+    void removeBitmap(String name) throws IOException {
+        ExternalProgram.of("qemu-img", "bitmap", "--remove", "-f", format, path.toString(), name)
+                .text(new JobMonitor((_, _, _) -> {}), "");
+    }
+
+    private JsonView details(JobMonitor monitor) throws IOException {
         String text =
                 ExternalProgram.of("qemu-img", "info", "-U", "--output=json", "-f", format)
                         .and(path.toString())
                         .text(monitor, "");
         JsonView info = new JsonView(Json.parse(text), "qemu-img info");
-        return !info.get("format-specific").get("data").string("compat").equals("0.10");
+        return info.get("format-specific").get("data");
     }
 
     /** QEMU's image lock refuses an image that a guest has open, and keeps one from starting meanwhile. */

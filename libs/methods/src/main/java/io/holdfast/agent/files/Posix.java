@@ -120,6 +120,8 @@ final class Posix {
             syscall(262, 79, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
     private static final MethodHandle IOCTL =
             variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
+    private static final MethodHandle FCNTL =
+            variadic("fcntl", 2, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
     private static final MethodHandle MKDIRAT =
             handle("mkdirat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final MethodHandle SYMLINKAT =
@@ -512,6 +514,13 @@ final class Posix {
 
     static void setFlags(int fd, int flags, byte[] path) throws Failure {
         var _ = ioctl(fd, FS_IOC_SETFLAGS, flags, path);
+    }
+
+    static void fcntl(int fd, int command, MemorySegment argument, byte[] path) throws Failure {
+        call(
+                "fcntl",
+                path,
+                (arena, state) -> (int) FCNTL.invokeExact(state, fd, command, argument));
     }
 
     static void ioctl(int fd, long request, MemorySegment argument, byte[] path) throws Failure {

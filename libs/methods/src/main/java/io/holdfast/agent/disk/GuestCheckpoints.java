@@ -1,0 +1,113 @@
+package io.holdfast.agent.disk;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Removes Holdfast's checkpoints of one guest, and their dirty bitmaps: each slows writes and blocks snapshots. libvirt forgets
+ * checkpoints when a guest is migrated or defined anew, while the bitmaps stay in the images.
+ *
+ * @param images those that can keep a bitmap, by disk
+ */
+record GuestCheckpoints(
+        LibvirtHost host, String uuid, Map<String, QemuImage> images, JobMonitor monitor) {
+    private static final String PREFIX = "holdfast-";
+
+    static String newName() {
+        return PREFIX + UUID.randomUUID();
+    }
+
+    private static boolean isOurs(String name) {
+        return name.matches(PREFIX + "[-0-9a-f]+");
+    }
+
+    private List<String> listed() throws IOException {
+        return host.virsh("checkpoint-list", uuid, "--name")
+                .lines()
+                .map(String::strip)
+                .filter(GuestCheckpoints::isOurs)
+                .toList();
+    }
+
+    /**
+     * Removes all others from a running guest.
+     *
+     * @param noted the checkpoints that the previous backup left. QEMU writes a bitmap to its image only when the guest stops
+     * @return the wanted checkpoint, if libvirt has it
+     */
+    Optional<String> keepOnly(Optional<String> wanted, List<String> noted) throws IOException {
+        List<String> listed = listed();
+        Optional<String> kept = wanted.filter(listed::contains);
+        Set<String> forgotten = new LinkedHashSet<>(noted);
+        forgotten.removeAll(listed);
+        for (String name : listed) {
+            if (!kept.equals(Optional.of(name)) && !delete(name)) {
+                forgotten.add(name);
+            }
+        }
+        for (Map.Entry<String, QemuImage> image : images.entrySet()) {
+            Set<String> orphans = new LinkedHashSet<>(forgotten);
+            orphans.addAll(image.getValue().bitmaps(monitor));
+            kept.ifPresent(orphans::remove);
+            orphans.removeIf(name -> !isOurs(name));
+            for (String name : orphans) {
+                deleteOrphan(image.getKey(), name);
+            }
+        }
+        return kept;
+    }
+
+    /** Returns false if bitmaps may remain: libvirt removes none when one of the disks has lost its own. */
+    private boolean delete(String name) throws IOException {
+        if (host.attempt("checkpoint-delete", uuid, name).isPresent()) {
+            return true;
+        }
+        host.virsh("checkpoint-delete", uuid, name, "--metadata");
+        return false;
+    }
+
+    /** Declares a checkpoint for the bitmap and deletes that, since a command to QEMU's monitor would mark the guest as tainted. */
+    private void deleteOrphan(String disk, String name) throws IOException {
+        try {
+            host.withInput(
+                    "<domaincheckpoint><name>%1$s</name><creationTime>1</creationTime><disks><disk name='%2$s' checkpoint='bitmap' bitmap='%1$s'/></disks></domaincheckpoint>"
+                            .formatted(name, GuestSnapshot.escaped(disk)),
+                    "checkpoint-create",
+                    uuid,
+                    "/dev/stdin",
+                    "--redefine");
+            var _ = delete(name);
+        } catch (JobFailed e) {
+            monitor.say(disk, "the unused bitmap " + name + " stays: " + e.getMessage());
+        }
+    }
+
+    /** Removes all from a guest that is shut off. Devices are left alone, since no lock may keep the guest from starting on them. */
+    void removeAllOffline() throws IOException {
+        if (host.savedGuests().contains(uuid)) {
+            return;
+        }
+        try {
+            for (String name : listed()) {
+                host.virsh("checkpoint-delete", uuid, name, "--metadata");
+            }
+            for (QemuImage image : images.values()) {
+                for (String name : image.bitmaps(monitor)) {
+                    if (isOurs(name) && Files.isRegularFile(image.path())) {
+                        image.removeBitmap(name);
+                    }
+                }
+            }
+        } catch (JobFailed e) {
+            monitor.say("libvirt", "unused bitmaps stay: " + e.getMessage());
+        }
+    }
+}

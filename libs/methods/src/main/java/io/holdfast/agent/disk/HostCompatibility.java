@@ -1,0 +1,123 @@
+package io.holdfast.agent.disk;
+
+import io.holdfast.agent.piece.JobFailed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Compares a guest's definition with what a host has. */
+record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
+    /** Why libvirt would not define the guest; empty if it would. {@code warn} is told if it would, but could not start it */
+    Optional<String> refusal(Consumer<String> warn) throws IOException {
+        try {
+            host.withInput(guest.xml(), "domxml-to-native", "qemu-argv", "/dev/stdin");
+            return Optional.empty();
+        } catch (JobFailed e) {
+            // That command also fails for what only a start needs, and 'define' has no dry run.
+            Optional<String> refusal = refusalOfCopy();
+            if (refusal.isEmpty()) {
+                warn.accept("The guest may not start on this host: " + e.getMessage());
+            }
+            return refusal;
+        }
+    }
+
+    private Optional<String> refusalOfCopy() throws IOException {
+        GuestDefinition copy = new GuestDefinition(guest.xml());
+        copy.rename("holdfast-check-" + UUID.randomUUID());
+        copy.detachTpm(); // 'undefine' deletes a TPM's state
+        try {
+            host.withInput(copy.xml(), "define", "/dev/stdin");
+        } catch (JobFailed e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+        host.virsh("undefine", copy.value("uuid"), "--keep-nvram");
+        return Optional.empty();
+    }
+
+    /** Replaces the emulator, hypervisor and machine type with the host's, each only if the host lacks the guest's. */
+    void adapt(Consumer<String> warn) throws IOException {
+        String emulator = guest.value("devices/emulator");
+        if (!supports()) {
+            guest.remove("devices/emulator");
+            warn.accept("The guest gets this host's emulator instead of " + emulator);
+        }
+        if (!supports("--virttype=" + guest.value("@type"))) {
+            guest.set("@type", "qemu");
+            guest.remove("cpu[@mode='host-passthrough']");
+            warn.accept(
+                    "This host lacks the guest's hypervisor, so it gets slow software emulation");
+        }
+        String machine = guest.value("os/type/@machine");
+        if (!supports("--machine=" + machine)) {
+            String family =
+                    machine.contains("q35")
+                            ? "q35"
+                            : machine.replaceFirst("^(pc)-.*|-(rhel)?[\\d.]+$", "$1");
+            guest.set("os/type/@machine", family);
+            warn.accept(
+                    "The guest gets this host's machine type %s instead of %s"
+                            .formatted(family, machine));
+        }
+    }
+
+    private boolean supports(String... options) throws IOException {
+        List<String> words =
+                new ArrayList<>(
+                        List.of("domcapabilities", "--arch=" + guest.value("os/type/@arch")));
+        guest.values("devices/emulator")
+                .forEach(emulator -> words.add("--emulatorbin=" + emulator));
+        words.addAll(List.of(options));
+        return host.attempt(words.toArray(String[]::new)).isPresent();
+    }
+
+    /** What the host lacks to start the guest. */
+    List<String> lacks() throws IOException {
+        List<String> lacks = new ArrayList<>();
+        if (!supports(
+                "--virttype=" + guest.value("@type"),
+                "--machine=" + guest.value("os/type/@machine"))) {
+            lacks.add(
+                    "its type of machine (%s)"
+                            .formatted(
+                                    String.join(
+                                            ", ",
+                                            guest.values(
+                                                    "@type | os/type/@machine | devices/emulator"))));
+        }
+        for (String network : guest.values("devices/interface/source/@network")) {
+            if (host.attempt("net-list", "--name")
+                    .orElse("")
+                    .lines()
+                    .map(String::strip)
+                    .noneMatch(network::equals)) {
+                lacks.add("the active network " + network);
+            }
+        }
+        for (String link :
+                guest.values(
+                        "devices/interface[@type='bridge']/source/@bridge | devices/interface[@type='direct']/source/@dev")) {
+            if (!Files.exists(Path.of("/sys/class/net", link))) {
+                lacks.add("the bridge or interface " + link);
+            }
+        }
+        for (String secret : guest.values("devices/tpm/backend/encryption/@secret")) {
+            if (host.attempt("secret-dumpxml", "--secret=" + secret).isEmpty()) {
+                lacks.add("the secret " + secret + ", which encrypts its TPM");
+            }
+        }
+        for (String file :
+                guest.values(
+                        "os/kernel | os/initrd | os/dtb | os/loader | devices/filesystem/source/@dir")) {
+            if (!Files.exists(Path.of(file))) {
+                lacks.add("the file " + file);
+            }
+        }
+        return lacks;
+    }
+}
