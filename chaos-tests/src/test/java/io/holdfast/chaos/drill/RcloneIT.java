@@ -156,6 +156,17 @@ class RcloneIT {
 
         assertThat(cluster.says(1, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Copy"))
                 .contains("is not empty");
+        assertThat(
+                        cluster.says(
+                                1,
+                                "restore",
+                                "crit:" + DRIVE,
+                                "--target",
+                                "rclone://drive:Copy",
+                                "--dry-run"))
+                .contains("is not empty");
+        cluster.says(0, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Dry", "--dry-run");
+        assertThat(cluster.folder.resolve("dav/Dry")).doesNotExist();
 
         cluster.says(
                 0, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Copy", "--overwrite");

@@ -52,6 +52,7 @@ final class PackageProgramMethod implements StreamMethod {
                     .flatMap(line -> Stream.of(line.split(" ")))
                     .toList();
 
+    private static final String DRY_RUN = "dry-run";
     private static final Duration LOOK = Duration.ofMillis(50);
 
     private final InstalledPackages.Unpacked unpacked;
@@ -140,7 +141,8 @@ final class PackageProgramMethod implements StreamMethod {
                                     program.output(
                                             dump.monitor(), new ByteArrayInputStream(wanted)),
                             output -> TreeProgramOutput.read(output, paths.size(), receiver));
-                });
+                },
+                manifest.title());
     }
 
     @Override
@@ -156,6 +158,9 @@ final class PackageProgramMethod implements StreamMethod {
                 prepare(Path.of(output.location()), stored);
             }
             if (stored.dryRun()) {
+                if (manifest.restore().words().contains(DRY_RUN) && !touches.location()) {
+                    checkTarget(arguments, stored);
+                }
                 return manifest.title() + " would be given " + what + " for " + output.location();
             }
             run(
@@ -176,6 +181,20 @@ final class PackageProgramMethod implements StreamMethod {
                     });
             return manifest.title() + " has restored " + output.location();
         };
+    }
+
+    /** Lets a program that knows dry runs make its own checks. */
+    private void checkTarget(List<String> arguments, StoredDump stored) throws IOException {
+        List<String> dryRun = new ArrayList<>(arguments);
+        if (!dryRun.subList(2, dryRun.size()).contains(DRY_RUN)) {
+            dryRun.add(DRY_RUN);
+        }
+        run(
+                dryRun,
+                program ->
+                        program.with("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
+                                .output(stored.monitor(), InputStream.nullInputStream()),
+                said -> said.transferTo(OutputStream.nullOutputStream()));
     }
 
     /** Waits for a program's end, and kills it at the reserve of its disk: it can make any number of bytes of a short stream. */
@@ -306,7 +325,11 @@ final class PackageProgramMethod implements StreamMethod {
                         .with("HOLDFAST_SETTINGS", settings.toString())
                         .with("HOME", temp.toString())
                         .with("TMPDIR", temp.toString());
-        try (InputStream output = start.of(program)) {
+        try (InputStream output =
+                start.of(
+                        touches.network()
+                                ? NetworkAccess.withProxy(program, System.getenv())
+                                : program)) {
             var _ =
                     late.completeOnTimeout(true, limit.toMillis(), TimeUnit.MILLISECONDS)
                             .thenAcceptAsync(_ -> kill(output));
@@ -332,10 +355,13 @@ final class PackageProgramMethod implements StreamMethod {
         }
     }
 
-    private ProgramSandbox sandbox(List<String> arguments, Path temp) {
+    private ProgramSandbox sandbox(List<String> arguments, Path temp) throws IOException {
         boolean restores = arguments.getFirst().equals("restore");
         List<String> read = new ArrayList<>(SYSTEM);
         read.addAll(touches.read());
+        if (touches.network()) {
+            read.addAll(NetworkAccess.authorities(Path.of("/etc")));
+        }
         read.add(unpacked.folder().toString());
         List<String> write = new ArrayList<>(touches.write());
         write.addAll(List.of("/dev/null", temp.toString(), settings.toString()));

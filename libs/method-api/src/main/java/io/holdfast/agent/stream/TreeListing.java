@@ -79,8 +79,14 @@ public final class TreeListing {
         if (first == null) {
             memory += ITEM_BYTES + key.length;
         } else if (!first.isFolder() || !item.isFolder()) {
-            leaveOut(path, "another file or folder has the same name. Rename one of them");
-            items.put(key, item.isFolder() ? item : first);
+            leaveOut(
+                    path,
+                    "another file or folder has the same name, and only one is backed up. Rename one of them");
+            // A fetch may get either of two files. Without their sizes and times, it never passes
+            // for unchanged.
+            Item either =
+                    new Item(key, UNKNOWN_SIZE, new Timestamp(Instant.now().getEpochSecond(), 0));
+            items.put(key, item.isFolder() ? item : first.isFolder() ? first : either);
         }
         if (memory > MOST_MEMORY) {
             throw new JobFailed(

@@ -2,6 +2,7 @@ package io.holdfast.agent.stream;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
+import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -20,6 +21,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Stores a remote tree as single files. One with the size and time that it had in the previous backup is not fetched. Used once. */
 final class TreeWriter {
@@ -51,6 +53,11 @@ final class TreeWriter {
     private final Deque<OpenFolder> open = new ArrayDeque<>();
     private final List<Contents> top = new ArrayList<>();
 
+    /** The smallest file known to be readable: this backup or the previous one has it. */
+    private @Nullable Item readable;
+
+    private long failed;
+
     TreeWriter(
             PieceWriter.Lane lane,
             JobMonitor monitor,
@@ -72,6 +79,9 @@ final class TreeWriter {
                 Planned planned =
                         new Planned(item, earlierEntry(item).filter(old -> isSame(item, old)));
                 batch.add(planned);
+                if (!item.isFolder() && !planned.isFetched()) {
+                    noteReadable(item);
+                }
                 files += planned.isFetched() ? 1 : 0;
                 bytes += planned.isFetched() ? item.size() : 0;
                 if (batch.size() == BATCH_ITEMS || files == BATCH_FILES || bytes >= BATCH_BYTES) {
@@ -81,6 +91,9 @@ final class TreeWriter {
                 }
             }
             writeBatch();
+            if (failed > 0 && readable == null) {
+                throw unreadable();
+            }
             closeFolders(0);
             return top;
         } catch (UncheckedIOException e) {
@@ -128,9 +141,34 @@ final class TreeWriter {
         List<String> paths =
                 batch.stream().filter(Planned::isFetched).map(one -> one.item().path()).toList();
         if (!paths.isEmpty()) {
+            long failedBefore = failed;
             source.fetch(paths, this::fetched);
+            if (failed - failedBefore == paths.size()) {
+                requireAccess();
+            }
         }
         writeUnfetched();
+    }
+
+    /** After a whole batch has failed, tells files that are always refused from a source that refuses everything. */
+    private void requireAccess() throws IOException {
+        if (readable != null) {
+            source.fetch(
+                    List.of(readable.path()),
+                    content -> ByteStreams.exhaust(content.orElseThrow(TreeWriter::unreadable)));
+        }
+    }
+
+    private static JobFailed unreadable() {
+        return new JobFailed(
+                "The source lists its files, but none can be fetched; the job's log says why. Check its credentials and quota");
+    }
+
+    private void noteReadable(Item file) {
+        // Unsigned, so that an unknown size is the largest.
+        if (readable == null || Long.compareUnsigned(file.size(), readable.size()) < 0) {
+            readable = file;
+        }
     }
 
     /** Writes the folders and unchanged files up to the next fetched one. */
@@ -153,6 +191,7 @@ final class TreeWriter {
         Item item = batch.remove().item();
         closeFolders(item.depth());
         if (content.isEmpty()) {
+            failed++;
             monitor.leaveOut(
                     item.path().getBytes(StandardCharsets.UTF_8),
                     "skipped: it could not be fetched");
@@ -160,6 +199,13 @@ final class TreeWriter {
         }
         ChunkList chunks = lane.newList();
         long size = lane.stream(content.get(), PieceWriter.Earlier.NONE, chunks);
+        if (item.size() != TreeListing.UNKNOWN_SIZE && item.size() != size) {
+            monitor.lacks(
+                    item.path().getBytes(StandardCharsets.UTF_8),
+                    "was listed with %d bytes and fetched with %d, so it has changed or is incomplete; kept as it was fetched"
+                            .formatted(item.size(), size));
+        }
+        noteReadable(item);
         monitor.countFile();
         addFile(
                 ManifestEntry.file(
