@@ -2,6 +2,7 @@ package io.holdfast.azure;
 
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.standard.BucketLocation;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,6 +28,8 @@ public final class AzureBucketFactory implements Bucket.Opener {
 
     @Override
     public Bucket open(BucketSettings settings) throws IOException {
-        return new AzureBucket(new AzureConnection(settings, firstPause), settings.location());
+        return new AzureBucket(
+                new AzureConnection(settings, firstPause, new ProxyEnvironment(System.getenv())),
+                settings.location());
     }
 }

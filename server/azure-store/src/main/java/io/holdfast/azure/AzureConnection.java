@@ -16,9 +16,13 @@ import com.azure.storage.common.StorageSharedKeyCredential;
 import com.azure.storage.common.policy.RequestRetryOptions;
 import com.azure.storage.common.policy.RetryPolicyType;
 import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.chunk.bucket.TrustedAuthorities;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.URI;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.file.Path;
@@ -26,6 +30,7 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
@@ -50,10 +55,12 @@ final class AzureConnection {
     private final Duration firstPause;
     private final HttpClient http;
     private final String server;
+    private final Optional<ProxyEnvironment.HttpProxy> proxy;
     private @Nullable AzureKey key;
     private @Nullable BlobContainerClient container;
 
-    AzureConnection(BucketSettings settings, Duration firstPause) throws IOException {
+    AzureConnection(BucketSettings settings, Duration firstPause, ProxyEnvironment proxies)
+            throws IOException {
         this.settings = settings;
         this.firstPause = firstPause;
         this.keyFile =
@@ -75,6 +82,19 @@ final class AzureConnection {
         java.net.http.HttpClient.Builder jdk =
                 java.net.http.HttpClient.newBuilder()
                         .version(java.net.http.HttpClient.Version.HTTP_1_1);
+        this.proxy = proxies.proxyFor(URI.create(server));
+        if (proxy.isPresent()) {
+            if (!proxy.get().user().isEmpty()) { // the JDK sends no password to open a tunnel
+                throw new IOException(
+                        "Azure cannot be reached through a proxy with a password. Let "
+                                + proxy.get()
+                                + " admit this machine without one, or add the server to NO_PROXY");
+            }
+            jdk.proxy(
+                    ProxySelector.of(
+                            InetSocketAddress.createUnresolved(
+                                    proxy.get().host(), proxy.get().port())));
+        }
         if (settings.authorities().isPresent()) {
             try {
                 SSLContext tls = SSLContext.getInstance("TLS");
@@ -181,7 +201,7 @@ final class AzureConnection {
                         default -> why;
                     };
         }
-        return why;
+        return why + proxy.map(via -> " (through the proxy " + via + ")").orElse("");
     }
 
     private String refusal(BlobStorageException answer) {

@@ -12,7 +12,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,7 +22,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -48,7 +46,10 @@ final class S3Bucket implements Bucket {
     private static final Duration CLOCKS_DIFFER = Duration.ofSeconds(2);
     private static final Set<String> ABSENT = Set.of("NoSuchKey", "NoSuchVersion");
     private static final Set<String> NO_LOCK =
-            Set.of("ObjectLockConfigurationNotFoundError", "NoSuchObjectLockConfiguration");
+            Set.of(
+                    "ObjectLockConfigurationNotFoundError",
+                    "ObjectLockConfigurationNotFound",
+                    "NoSuchObjectLockConfiguration");
 
     private interface Call<T> {
         T run() throws IOException;
@@ -60,13 +61,16 @@ final class S3Bucket implements Bucket {
     private final S3Client s3;
     private final BucketSettings settings;
     private final String name;
+    private final String route;
     private final S3RequestMeter meter;
 
     private volatile @Nullable Kind kind;
     private volatile boolean conditional = true;
     private volatile boolean listsWrittenIds = true;
 
-    S3Bucket(S3Client s3, BucketSettings settings, S3RequestMeter meter) {
+    /** @param route follows the location in messages; empty without a proxy */
+    S3Bucket(S3Client s3, BucketSettings settings, S3RequestMeter meter, String route) {
+        this.route = route;
         this.s3 = s3;
         this.settings = settings;
         this.name = settings.location().bucket();
@@ -90,7 +94,7 @@ final class S3Bucket implements Bucket {
                     "Could not %s %s: %s"
                             .formatted(
                                     what,
-                                    settings.location(),
+                                    settings.location() + route,
                                     S3ErrorMessages.why(e, settings, permission)));
         }
     }
@@ -178,6 +182,14 @@ final class S3Bucket implements Bucket {
         conditional = Arrays.equals(read(key, NEWEST, 0, 1), new byte[] {1}) && refused;
         List<Item> probes = new ArrayList<>();
         list(key, probes::add);
+        if (kind().versions()
+                && probes.stream().anyMatch(probe -> probe.version().equals(NEWEST))) {
+            var _ = delete(key, NEWEST);
+            throw new IOException(
+                    "Could not use "
+                            + settings.location()
+                            + ": it keeps versions, but lists them without ids, as Google Cloud Storage does. Use a bucket that has never had versioning");
+        }
         listsWrittenIds =
                 id.equals(NEWEST)
                         || probes.isEmpty()
@@ -385,35 +397,74 @@ final class S3Bucket implements Bucket {
     public void list(String prefix, Consumer<Item> each) throws IOException {
         boolean versions = askKind().versions();
         String permission = versions ? "s3:ListBucketVersions" : "s3:ListBucket";
-        Iterator<Item> items =
-                call(
-                        "list",
-                        permission,
-                        () -> (versions ? versions(prefix) : objects(prefix)).iterator());
-        while (call("list", permission, items::hasNext)) {
-            each.accept(items.next());
+        Marker at = Marker.NONE;
+        while (true) {
+            Marker from = at;
+            Page page =
+                    call(
+                            "list",
+                            permission,
+                            () -> versions ? versions(prefix, from) : objects(prefix, from));
+            page.items().forEach(each);
+            if (!page.truncated()) {
+                return;
+            }
+            at = page.next();
+            if (at.isAbsent() || at.equals(from)) {
+                throw new IOException(
+                        "Could not list all of "
+                                + settings.location()
+                                + ": its server does not say where the next page begins"
+                                + (versions
+                                        ? ". With Google Cloud Storage, use a bucket that has never had versioning"
+                                        : ""));
+            }
         }
     }
 
-    private Stream<Item> versions(String prefix) {
-        return s3
-                .listObjectVersionsPaginator(r -> r.bucket(name).prefix(whole(prefix)))
-                .versions()
-                .stream()
-                .map(o ->
-                        new Item(
-                                below(o.key()),
-                                version(o.versionId()),
-                                o.size(),
-                                o.lastModified()));
+    /** Where a page of a listing begins: a key and a version, or a continuation token as the key. */
+    private record Marker(@Nullable String key, @Nullable String version) {
+        static final Marker NONE = new Marker(null, null);
+
+        boolean isAbsent() {
+            return key == null || key.isEmpty();
+        }
     }
 
-    private Stream<Item> objects(String prefix) {
-        return s3
-                .listObjectsV2Paginator(r -> r.bucket(name).prefix(whole(prefix)))
-                .contents()
-                .stream()
-                .map(o -> new Item(below(o.key()), NEWEST, o.size(), o.lastModified()));
+    /** Used instead of the SDK's paginators, which without a marker repeat a page for ever, or end early. */
+    private record Page(List<Item> items, boolean truncated, Marker next) {}
+
+    private Page versions(String prefix, Marker from) {
+        var page =
+                s3.listObjectVersions(r ->
+                        r.bucket(name)
+                                .prefix(whole(prefix))
+                                .keyMarker(from.key())
+                                .versionIdMarker(from.version()));
+        return new Page(
+                page.versions().stream()
+                        .map(o ->
+                                new Item(
+                                        below(o.key()),
+                                        version(o.versionId()),
+                                        o.size(),
+                                        o.lastModified()))
+                        .toList(),
+                Objects.requireNonNullElse(page.isTruncated(), false),
+                new Marker(page.nextKeyMarker(), page.nextVersionIdMarker()));
+    }
+
+    private Page objects(String prefix, Marker from) {
+        var page =
+                s3.listObjectsV2(
+                        r -> r.bucket(name).prefix(whole(prefix)).continuationToken(from.key()));
+        Marker next = new Marker(page.nextContinuationToken(), null);
+        return new Page(
+                page.contents().stream()
+                        .map(o -> new Item(below(o.key()), NEWEST, o.size(), o.lastModified()))
+                        .toList(),
+                !next.isAbsent() || Objects.requireNonNullElse(page.isTruncated(), false),
+                next);
     }
 
     private String below(String whole) {

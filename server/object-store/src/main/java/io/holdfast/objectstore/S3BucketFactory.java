@@ -2,16 +2,21 @@ package io.holdfast.objectstore;
 
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.chunk.bucket.TrustedAuthorities;
 import io.holdfast.standard.BucketLocation;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
 import software.amazon.awssdk.retries.api.RetryStrategy;
@@ -36,6 +41,7 @@ public final class S3BucketFactory implements Bucket.Opener {
     private static final Duration ONE_TRY = Duration.ofMinutes(5);
 
     private final Duration firstPause;
+    private final ProxyEnvironment proxies;
 
     /** For the service loader. */
     public S3BucketFactory() {
@@ -43,6 +49,11 @@ public final class S3BucketFactory implements Bucket.Opener {
     }
 
     S3BucketFactory(Duration firstPause) {
+        this(firstPause, System.getenv());
+    }
+
+    S3BucketFactory(Duration firstPause, Map<String, String> environment) {
+        this.proxies = new ProxyEnvironment(environment);
         this.firstPause = firstPause;
     }
 
@@ -55,6 +66,21 @@ public final class S3BucketFactory implements Bucket.Opener {
     public Bucket open(BucketSettings settings) throws IOException {
         Apache5HttpClient.Builder http =
                 Apache5HttpClient.builder().connectionTimeout(CONNECT).socketTimeout(SILENCE);
+        Optional<ProxyEnvironment.HttpProxy> proxy =
+                proxies.proxyFor(
+                        settings.endpoint()
+                                .orElseGet(() ->
+                                        URI.create(
+                                                "https://s3."
+                                                        + settings.region()
+                                                        + ".amazonaws.com")));
+        // By itself, the SDK does not read HTTPS_PROXY.
+        ProxyConfiguration.Builder route =
+                ProxyConfiguration.builder().useEnvironmentVariableValues(false);
+        proxy.ifPresent(via -> route.endpoint(URI.create(via.toString())));
+        proxy.filter(via -> !via.user().isEmpty())
+                .ifPresent(via -> route.username(via.user()).password(via.password()));
+        http.proxyConfiguration(route.build());
         if (settings.authorities().isPresent()) {
             TrustManager[] trusted = TrustedAuthorities.read(settings.authorities().get());
             http.tlsTrustManagersProvider(() -> trusted);
@@ -78,7 +104,11 @@ public final class S3BucketFactory implements Bucket.Opener {
                                         .apiCallAttemptTimeout(ONE_TRY)
                                         .addExecutionInterceptor(meter));
         settings.endpoint().ifPresent(uri -> client.endpointOverride(uri).forcePathStyle(true));
-        return new S3Bucket(client.build(), settings, meter);
+        return new S3Bucket(
+                client.build(),
+                settings,
+                meter,
+                proxy.map(via -> " through the proxy " + via).orElse(""));
     }
 
     /** Without the SDK's circuit breaker: after a storm it would let one more 5xx end a restore. */

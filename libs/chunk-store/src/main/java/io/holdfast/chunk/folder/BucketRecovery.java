@@ -77,6 +77,7 @@ public final class BucketRecovery {
     private final Instant asOf;
     private final FolderPackBackend local;
     private final PackLocationMapStore maps;
+    private long newer;
 
     private BucketRecovery(Bucket bucket, Path folder, Instant asOf) {
         this.bucket = bucket;
@@ -144,7 +145,8 @@ public final class BucketRecovery {
                     "There is no store at "
                             + settings.location()
                             + (asOf.equals(Instant.MAX) ? "" : " as of " + asOf)
-                            + ". Check the prefix: a store has the objects OWNER and packs/... below it.");
+                            + ". Check the prefix: a store has the objects OWNER and packs/... below it."
+                            + (newer > 0 ? " " + newerObjects() : ""));
         }
         begin();
         Optional<Instant> record = fetchNewest(records);
@@ -159,6 +161,9 @@ public final class BucketRecovery {
         List<String> problems = new ArrayList<>();
         fetched.forEach(one -> problems.addAll(one.problems()));
         problems.addAll(gaps(whole));
+        if (newer > 0 && !problems.isEmpty()) {
+            problems.add(newerObjects());
+        }
         if (!records.isEmpty()
                 && records.getLast().versions().stream().map(Item::bytes).distinct().count() > 1) {
             problems.add(
@@ -210,7 +215,7 @@ public final class BucketRecovery {
                 item ->
                         BucketObjectKey.parse(item.key())
                                 .filter(name -> name.pack() > 0 || Kind.FILES.contains(name.kind()))
-                                .filter(_ -> !item.written().isAfter(asOf))
+                                .filter(_ -> isOldEnough(item))
                                 .ifPresent(name ->
                                         keys.computeIfAbsent(name, _ -> new ArrayList<>(1))
                                                 .add(item)));
@@ -218,6 +223,21 @@ public final class BucketRecovery {
                 .map(key -> new Found(key.getKey(), oldestFirst(key.getValue())))
                 .sorted(BY_AGE)
                 .toList();
+    }
+
+    private boolean isOldEnough(Item item) {
+        boolean later = item.written().isAfter(asOf);
+        newer += later ? 1 : 0;
+        return !later;
+    }
+
+    /** An object that was recovered by a copy, as Azure does it, has the time of that copy. */
+    private String newerObjects() {
+        return "Objects written after "
+                + asOf
+                + " were ignored: "
+                + newer
+                + ". If some are recovered copies, fetch without --as-of.";
     }
 
     /** Of two versions of one moment the one that is listed later is the older. */

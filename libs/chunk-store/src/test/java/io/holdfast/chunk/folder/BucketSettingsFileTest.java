@@ -445,7 +445,8 @@ class BucketSettingsFileTest {
                 new byte[9]);
         Path other = temp.resolve("other");
         assertThat(BucketRecovery.into(other, settings, beforeTheft, opener).problems())
-                .anyMatch(problem -> problem.contains("not in the bucket"));
+                .anyMatch(problem -> problem.contains("not in the bucket"))
+                .anyMatch(problem -> problem.contains("recovered copies"));
         assertThat(other.resolve(FolderChunkStore.RECORD)).hasContent("the record");
         try (FolderChunkStore again = open(other)) {
             assertWhole(again, kept);
