@@ -39,6 +39,9 @@ public record CatalogRecord(
     /** The optional field of a backup that another program made: {@code PROGRAM/ID}. */
     public static final String IMPORTED = "imported";
 
+    /** The optional field that the imported backups of one job of the other program share. */
+    public static final String IMPORT_SERIES = "importSeries";
+
     /** The optional field with the bytes that the backup sent, after deduplication and compression. */
     public static final String STORED = "stored";
 
@@ -93,6 +96,14 @@ public record CatalogRecord(
                 bytes,
                 originCatalog,
                 fields);
+    }
+
+    /** What the imported backups of one job share. One of which neither job nor paths are known stands alone. */
+    public static String importSeries(UUID piece, String dataPiece, Map<String, String> optional) {
+        return optional.getOrDefault(
+                IMPORT_SERIES,
+                optional.getOrDefault(
+                        SOURCES, dataPiece.equals("/") ? piece.toString() : dataPiece));
     }
 
     /** Whether another backup is of the same paths and named sources. */

@@ -129,7 +129,9 @@ class ImportIT {
     void aTarFromAPipeRestoresAndHidesNoOtherBackup() throws Exception {
         UUID own = cluster.backup();
         sh(0, "tree t; describe t >t-1; tar --format=pax --xattrs -cf t.tar $PWD/t");
-        assertThat(sh(1, "head -c 1M t.tar | import tar - --client crit")).contains("1 failed");
+        assertThat(sh(1, "head -c 1M t.tar | import tar - --client crit"))
+                .contains("1 failed")
+                .doesNotContain("Its agent");
         assertThat(imported("tar")).noneMatch(one -> one.get("clientName").asText().equals("crit"));
 
         sh(0, "gzip <t.tar | import tar - --client crit");
@@ -204,5 +206,36 @@ class ImportIT {
         assertThat(cluster.says(0, "client", "list"))
                 .as("an import is no backup of today")
                 .containsPattern("odd.*never");
+    }
+
+    @Test
+    void eachOfSeveralJobsIsFoundByItsPathAlsoInABareStore() throws Exception {
+        cluster.says(
+                0,
+                "client",
+                "add",
+                "jobs",
+                "--address",
+                cluster.local(25) + ":3456",
+                "--source",
+                "/srv");
+        assertThat(
+                        sh(
+                                0,
+                                """
+                                office=j/$'B\\xc3\\xbcro' ; mkdir -p $office j/mail j/{1..120}; echo letter >j/mail/f
+                                tar c $office j/mail | import tar - --client jobs --time 2025-01-01
+                                tar c j/{1..120} | import tar - --client jobs --time 2025-01-02
+                                """))
+                .contains("/j/Büro, /j/mail imported", ": /j imported");
+        for (String from : List.of("", " --store cluster/nodes/l1/data/store")) {
+            assertThat(sh(0, "holdfast cat jobs:/j/mail/f --passphrase-file passphrase" + from))
+                    .contains("letter");
+        }
+        assertThat(imported("tar"))
+                .filteredOn(one -> one.get("clientName").asText().equals("jobs"))
+                .map(one -> one.at("/optional/importSeries").asText())
+                .hasSize(2)
+                .doesNotHaveDuplicates();
     }
 }

@@ -73,8 +73,8 @@ final class BackupImporter {
     Optional<UUID> add(
             Resource client, ForeignBackup backup, Duration keep, @Nullable Long expiryMicros)
             throws IOException, InterruptedException {
-        UUID known =
-                present.computeIfAbsent(client.id(), this::importedBefore).get(backup.origin());
+        Map<String, UUID> byOrigin = present.computeIfAbsent(client.id(), this::importedBefore);
+        UUID known = byOrigin.get(backup.origin());
         if (known != null) {
             if (TarArchive.isKnownByTimeAlone(backup)) {
                 warn(
@@ -109,6 +109,7 @@ final class BackupImporter {
         boolean whole = job.state() == JobView.State.COMPLETE;
         // Relative paths count from the root, which its program's own listing may not show.
         UUID id = Objects.requireNonNull(job.piece());
+        byOrigin.put(backup.origin(), id);
         String sources = String.join(", ", cluster.read(api -> api.piece(id)).sources());
         return record(
                 client,
@@ -136,7 +137,8 @@ final class BackupImporter {
                                 backup ->
                                         backup.optional().getOrDefault(CatalogRecord.IMPORTED, ""),
                                 PieceView::piece,
-                                (newer, _) -> newer));
+                                (newer, _) -> newer,
+                                HashMap::new));
     }
 
     private ClientKeys keysOf(Resource client) throws IOException {

@@ -52,8 +52,9 @@ abstract class BackupReadCommand implements Callable<Integer> {
 
     /** Finds a backup, and says which it is. */
     static BackupSelection choose(
-            BackupReader backups, String text, @Nullable String at, CommandOutput output) {
-        BackupSelection choice = backups.source().find(text, at);
+            BackupReader backups, String text, @Nullable String at, CommandOutput output)
+            throws IOException {
+        BackupSelection choice = backups.find(text, at, output::note);
         choice.tell(output);
         return choice;
     }

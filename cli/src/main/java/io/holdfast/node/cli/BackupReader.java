@@ -17,6 +17,7 @@ import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.extract.ReadOnlyStorage;
+import io.holdfast.standard.CatalogRecord;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the backups of a {@link BackupSource} with a client's own keys, or with the passphrase, which it asks for once. Not thread-safe. */
@@ -56,6 +58,56 @@ final class BackupReader implements Closeable {
     /** The backups of a client, or else all that these keys may open; newest first. */
     List<PieceView> all(@Nullable String client) {
         return source.of(client == null && own != null ? own.client().toString() : client);
+    }
+
+    /**
+     * As {@link BackupSource#find}, but passes over the imported jobs that lack the path. Their sources may be only folders above what they
+     * hold, and a bare store does not know them at all.
+     */
+    BackupSelection find(String text, @Nullable String at, Consumer<String> note)
+            throws IOException {
+        BackupSelection first = source.find(text, at);
+        if (!first.isNamedByClient(text) || !isImportWithoutPath(first)) {
+            return first;
+        }
+        List<PieceView> others = new ArrayList<>(source.of(first.piece().client().toString()));
+        BackupSelection choice = first;
+        while (isImportWithoutPath(choice)) {
+            String series = importSeries(choice.piece());
+            others.removeIf(other -> isImport(other) && importSeries(other).equals(series));
+            try {
+                choice =
+                        BackupSelection.newest(
+                                first.piece().clientName(),
+                                others.stream(),
+                                first.absolutePath(),
+                                at,
+                                _ -> {});
+            } catch (CliException noOther) {
+                return first;
+            }
+        }
+        note.accept("Newer imported backups are skipped: they lack " + first.absolutePath() + ".");
+        return choice;
+    }
+
+    private boolean isImportWithoutPath(BackupSelection choice) throws IOException {
+        if (!isImport(choice.piece()) || !choice.piece().root().equals("/")) {
+            return false;
+        }
+        Unlocked backup = unlock(choice.piece());
+        try (PieceReader piece =
+                PieceReader.open(backup.storage(), backup.key(), backup.header())) {
+            return piece.entry(choice.path()).isEmpty();
+        }
+    }
+
+    private static boolean isImport(PieceView backup) {
+        return backup.optional().containsKey(CatalogRecord.IMPORTED);
+    }
+
+    private static String importSeries(PieceView backup) {
+        return CatalogRecord.importSeries(backup.piece(), backup.dataPiece(), backup.optional());
     }
 
     /** What a restore or a listing needs of a backup. */

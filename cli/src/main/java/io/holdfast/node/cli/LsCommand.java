@@ -64,7 +64,7 @@ final class LsCommand extends ApiCommand {
     @Override
     int runItself(CommandOutput output) throws Exception {
         try (BackupReader backups = reading.open(options, output)) {
-            BackupSelection choice = backups.source().find(what, at);
+            BackupSelection choice = backups.find(what, at, output::note);
             show(backups.list(choice.piece(), path(choice), recursive), path(choice), output);
             return ExitCode.DONE;
         }

@@ -30,6 +30,7 @@ public final class ImportUpload implements PieceWriter.Source {
     private final ForeignBackup backup;
     private final CatalogRecord record;
     private List<String> sources = List.of();
+    private long series;
 
     private ImportUpload(ForeignBackup backup, CatalogRecord record) {
         this.backup = backup;
@@ -106,6 +107,7 @@ public final class ImportUpload implements PieceWriter.Source {
                 .setFilesTotal(done.files())
                 .setTotals(monitor.progress())
                 .addAllImported(upload.sources)
+                .setImportSeries(upload.series)
                 .build();
     }
 
@@ -113,8 +115,10 @@ public final class ImportUpload implements PieceWriter.Source {
     public PieceWriter.Contents readInto(PieceWriter writer) throws IOException {
         ImportedTree tree = new ImportedTree(writer, backup.time());
         backup.entries().readInto(tree);
+        List<String> topPaths = tree.topPaths();
+        series = ImportedSources.series(backup, topPaths, tree.listsRoot());
         // Else an archive of one folder would be chosen for every path of its client.
-        sources = backup.sources().equals(List.of("/")) ? tree.sources() : List.of();
+        sources = backup.sources().equals(List.of("/")) ? ImportedSources.of(topPaths) : List.of();
         return tree.write(record.dataPiece());
     }
 }

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 final class ImportedTree implements EntrySink {
     private static final byte[] NO_NAME = {};
     private static final int MOST_DEPTH = 1_000;
-    private static final int MOST_SOURCES = 20;
 
     private final PieceWriter.Lane lane;
     private final JobMonitor monitor;
@@ -182,21 +181,23 @@ final class ImportedTree implements EntrySink {
         return at;
     }
 
-    /** The topmost paths that were listed. None when they are too many, or not plain enough to be a client's sources. */
-    List<String> sources() {
+    /** The topmost paths that were listed, one char for each byte. */
+    List<String> topPaths() {
         List<String> found = new ArrayList<>();
         collectSources(top, "", found);
-        return found.size() <= MOST_SOURCES
-                        && found.stream().allMatch(path -> path.matches("[\\w/.@+ -]{0,250}\\w"))
-                ? found
-                : List.of();
+        return found;
+    }
+
+    /** Whether the root itself was listed, as in an archive of {@code .}. */
+    boolean listsRoot() {
+        return top.ofFolder != null;
     }
 
     private static void collectSources(Inode folder, String path, List<String> found) {
         folder.children.forEach((name, child) -> {
             if (child.entry == null && child.ofFolder == null) {
                 collectSources(child, path + "/" + name, found);
-            } else if (found.size() <= MOST_SOURCES) {
+            } else {
                 found.add(path + "/" + name);
             }
         });

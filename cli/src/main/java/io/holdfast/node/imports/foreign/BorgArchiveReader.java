@@ -134,7 +134,7 @@ final class BorgArchiveReader {
             sink.skipped(path, "some of its BSD file flags do not exist in Linux");
         }
         return new FileAttributes(
-                item.path("mode").asInt() & 07777,
+                xattrs.narrowed(item.path("mode").asInt() & 07777),
                 (int) item.path("uid").asLong(),
                 (int) item.path("gid").asLong(),
                 text(item.path("user")),

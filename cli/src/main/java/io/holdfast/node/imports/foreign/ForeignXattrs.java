@@ -30,6 +30,7 @@ final class ForeignXattrs {
     private final SortedMap<String, byte[]> values = new TreeMap<>();
     private final byte[] path;
     private final EntrySink sink;
+    private int allowedMode = 07777;
 
     private record PosixAclEntry(int tag, int permissions, long id) {}
 
@@ -39,8 +40,7 @@ final class ForeignXattrs {
     }
 
     /** Those in the pax records of an entry. */
-    static SortedMap<String, byte[]> of(
-            TarMember member, UnaryOperator<String> decodeName, EntrySink sink) {
+    static ForeignXattrs of(TarMember member, UnaryOperator<String> decodeName, EntrySink sink) {
         ForeignXattrs xattrs = new ForeignXattrs(member.path(), sink);
         member.fields()
                 .forEach((key, value) -> {
@@ -60,11 +60,36 @@ final class ForeignXattrs {
                 });
         xattrs.addAcl("access", member.text("SCHILY.acl.access"));
         xattrs.addAcl("default", member.text("SCHILY.acl.default"));
-        return xattrs.values;
+        return xattrs;
     }
 
     SortedMap<String, byte[]> values() {
         return values;
+    }
+
+    /** The mode without the rights that only a dropped ACL had limited. */
+    int narrowed(int mode) {
+        return mode & allowedMode;
+    }
+
+    /** Without their ACL, the group bits are no mask any more, and named users and groups count as group or others. */
+    private void narrowFor(List<String> acl) {
+        for (String line : acl) {
+            Matcher entry = ACL_ENTRY.matcher(line);
+            if (!entry.matches()) {
+                allowedMode &= ~077;
+                continue;
+            }
+            int denied = ~permissions(entry) & 7;
+            boolean named = !entry.group(2).isEmpty();
+            allowedMode &=
+                    ~switch (entry.group(1)) {
+                        case "user" -> named ? (denied << 3) | denied : 0;
+                        case "group" -> named ? denied : denied << 3;
+                        case "mask" -> (denied << 3) | denied;
+                        default -> denied;
+                    };
+        }
     }
 
     void add(String name, byte[] value) {
@@ -86,12 +111,18 @@ final class ForeignXattrs {
             return;
         }
         List<PosixAclEntry> entries = new ArrayList<>();
-        for (String line : Splitter.on(CharMatcher.anyOf(",\n")).omitEmptyStrings().split(text)) {
+        List<String> lines =
+                Splitter.on(CharMatcher.anyOf(",\n")).omitEmptyStrings().splitToList(text);
+        for (String line : lines) {
             PosixAclEntry entry = parse(line);
             if (entry == null) {
+                if (kind.equals("access")) {
+                    narrowFor(lines);
+                }
                 sink.skipped(
                         path,
-                        "its %s ACL has an entry without a numeric id: %s".formatted(kind, line));
+                        "its %s ACL is dropped, since it has an entry without a numeric id: %s"
+                                .formatted(kind, line));
                 return;
             }
             entries.add(entry);
@@ -124,11 +155,14 @@ final class ForeignXattrs {
                     case "mask" -> 0x10;
                     default -> 0x20;
                 };
-        int permissions =
-                entry.group(3).chars().reduce(0, (bits, c) -> 2 * bits + (c == '-' ? 0 : 1));
+
         Long id =
                 Longs.tryParse(
                         named ? Objects.requireNonNullElse(entry.group(4), entry.group(2)) : "-1");
-        return id == null ? null : new PosixAclEntry(tag, permissions, id);
+        return id == null ? null : new PosixAclEntry(tag, permissions(entry), id);
+    }
+
+    private static int permissions(Matcher entry) {
+        return entry.group(3).chars().reduce(0, (bits, c) -> 2 * bits + (c == '-' ? 0 : 1));
     }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.holdfast.node.imports.ForeignBackup;
+import io.holdfast.node.imports.ImportedSources;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -66,6 +67,7 @@ public final class ResticRepository {
                             snapshot.path("hostname").asText(),
                             Instant.parse(snapshot.path("time").asText()),
                             sources(restic, snapshot),
+                            paths(snapshot),
                             sink -> new ResticSnapshotReader(restic, trees, tree, sink).read(id)));
         }
         backups.sort(Comparator.comparing(ForeignBackup::time));
@@ -86,11 +88,15 @@ public final class ResticRepository {
         return snapshots;
     }
 
+    private static List<String> paths(JsonNode snapshot) {
+        return snapshot.path("paths").valueStream().map(JsonNode::asText).toList();
+    }
+
     /** The recorded paths, if the tree agrees: they are always absolute, while the tree has them as they were typed. */
     private static List<String> sources(ForeignProgram restic, JsonNode snapshot)
             throws IOException {
         List<String> unknown = List.of("/");
-        List<String> paths = snapshot.path("paths").valueStream().map(JsonNode::asText).toList();
+        List<String> paths = paths(snapshot);
         Set<String> parents = new TreeSet<>();
         for (String path : paths) {
             if (path.equals("/")
@@ -123,6 +129,6 @@ public final class ResticRepository {
                 found.stream()
                         .allMatch(path ->
                                 sources.stream().anyMatch(source -> path.startsWith(source + "/")));
-        return holdAll && !sources.isEmpty() ? sources : unknown;
+        return holdAll && !sources.isEmpty() && ImportedSources.fit(sources) ? sources : unknown;
     }
 }

@@ -117,7 +117,8 @@ final class ResticSnapshotReader {
 
     private void giveDumped(JsonNode node, TarMember member) throws IOException {
         byte[] path = member.path();
-        FileAttributes attributes = attributes(node, ForeignXattrs.of(member, name -> name, sink));
+        FileAttributes attributes =
+                attributes(node, ForeignXattrs.of(member, name -> name, sink).values());
         if (member.type() == '5') {
             sink.folder(path, attributes);
             parents.add(new ResticFolder(member.text("path")));

@@ -3,6 +3,7 @@ package io.holdfast.node.imports.foreign;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import com.google.common.hash.Hashing;
 import com.google.common.io.MoreFiles;
 import io.holdfast.chunk.FileAttributes;
@@ -22,12 +23,15 @@ import java.util.Optional;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
 import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
 import org.apache.commons.compress.compressors.xz.XZUtils;
-import org.apache.commons.compress.compressors.zstandard.ZstdCompressorInputStream;
 import org.apache.commons.compress.compressors.zstandard.ZstdUtils;
 
 /** A tar archive as a backup: plain, or compressed with gzip, bzip2, zstd or xz. */
 public final class TarArchive {
     private static final int BUFFER_BYTES = 1 << 16;
+
+    /** As {@code zstd --long=31} writes. The window takes up to 2 GiB outside the heap. */
+    private static final int MAX_ZSTD_WINDOW_LOG = 31;
+
     private static final String STANDARD_INPUT = "standard input";
 
     private TarArchive() {}
@@ -91,14 +95,11 @@ public final class TarArchive {
         } else if (TarParser.isHeader(start)) {
             return in; // its first name may begin like a magic number
         } else if (GzipCompressorInputStream.matches(start, start.length)) {
-            return GzipCompressorInputStream.builder()
-                    .setInputStream(in)
-                    .setDecompressConcatenated(true)
-                    .get();
+            return new CompressedMembers(in, GzipCompressorInputStream::new);
         } else if (BZip2CompressorInputStream.matches(start, start.length)) {
-            return new BZip2CompressorInputStream(in, true);
+            return new CompressedMembers(in, BZip2CompressorInputStream::new);
         } else if (ZstdUtils.matches(start, start.length)) {
-            return new ZstdCompressorInputStream(in);
+            return new ZstdInputStreamNoFinalizer(in).setLongMax(MAX_ZSTD_WINDOW_LOG);
         } else if (XZUtils.matches(start, start.length)) {
             return new ForeignProgram(
                             List.of("xz", "-dc"), Map.of(), "its xz data", "Test it with 'xz -t'.")
@@ -159,15 +160,17 @@ public final class TarArchive {
     }
 
     private static FileAttributes attributes(TarMember member, EntrySink sink) {
+        ForeignXattrs xattrs =
+                ForeignXattrs.of(member, key -> key.replace("%3D", "=").replace("%25", "%"), sink);
         return new FileAttributes(
-                (int) member.number("mode") & 07777,
+                xattrs.narrowed((int) member.number("mode") & 07777),
                 (int) member.number("uid"),
                 (int) member.number("gid"),
                 new String(member.bytes("uname"), UTF_8),
                 new String(member.bytes("gname"), UTF_8),
                 member.modified(),
                 0,
-                ForeignXattrs.of(member, key -> key.replace("%3D", "=").replace("%25", "%"), sink));
+                xattrs.values());
     }
 
     private static InputStream content(TarMember member, String name) {

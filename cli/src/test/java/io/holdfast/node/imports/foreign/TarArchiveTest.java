@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TarArchiveTest {
@@ -163,5 +164,42 @@ class TarArchiveTest {
 
         assertThat(backup.origin()).isEqualTo("tar/" + checksum);
         assertThat(CollectedEntries.of(backup).entries).containsOnlyKeys("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"gzip", "bzip2"})
+    void ignoresOnlyZerosAfterCompressedData(String program) throws IOException {
+        String padded =
+                shell(
+                        "printf content > a; tar c a | "
+                                + program
+                                + " | dd bs=10240 iflag=fullblock conv=sync status=none");
+        assertThat(read(padded).get("a").data()).isEqualTo("content");
+        assertRejected(padded + "more");
+    }
+
+    @Test
+    void readsZstdWithALongWindow() throws IOException {
+        assertThat(read(shell("printf content > a; tar c a | zstd --long=30")).get("a").data())
+                .isEqualTo("content");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "660, user:ann:rw-, ---, ---, 600",
+        "664, user:ann:rw-, r--, r--, 644",
+        "664, user:ann:---, rw-, r--, 600",
+        "664, group:guests:---, rw-, r--, 660"
+    })
+    void nobodyGainsRightsByADroppedAcl(
+            String mode, String named, String group, String other, String narrowed)
+            throws IOException {
+        CollectedEntries read =
+                read(
+                        shell(
+                                "touch a; tar c a -H pax --mode=%s --pax-option=$'SCHILY.acl.access:=user::rw-\\n%s\\ngroup::%s\\nmask::rw-\\nother::%s'"
+                                        .formatted(mode, named, group, other)));
+        assertThat(Integer.toOctalString(read.get("a").attributes().mode())).isEqualTo(narrowed);
+        assertThat(read.skipped).singleElement().asString().contains(named);
     }
 }

@@ -69,10 +69,15 @@ public final class AgentReportTruncator {
 
     /** A line about no file could be the server's own. */
     static LogLine brief(LogLine line) {
+        return brief(line, SAYS);
+    }
+
+    /** @param speaker goes before the message */
+    static LogLine brief(LogLine line, String speaker) {
         String message = brief(line.getMessage());
         return line.toBuilder()
                 .setPath(brief(line.getPath()))
-                .setMessage(line.getPath().isEmpty() ? SAYS + message : message)
+                .setMessage(line.getPath().isEmpty() ? speaker + message : message)
                 .build();
     }
 
@@ -90,6 +95,11 @@ public final class AgentReportTruncator {
     }
 
     static Outcome brief(Outcome outcome) {
+        return brief(outcome, SAYS);
+    }
+
+    /** @param speaker goes before the message */
+    static Outcome brief(Outcome outcome, String speaker) {
         String message = brief(outcome.getMessage());
         Outcome.Builder brief = outcome.toBuilder().clearSourceFiles().clearImported();
         // As many as a client may have sources.
@@ -112,7 +122,7 @@ public final class AgentReportTruncator {
                                 .limit(MAX_MOUNTED)
                                 .map(LogSanitizer::of)
                                 .toList());
-        return brief.setMessage(message.isEmpty() ? "" : SAYS + message)
+        return brief.setMessage(message.isEmpty() ? "" : speaker + message)
                 .setTotals(brief(outcome.getTotals()))
                 .setSourceBytes(count(outcome.getSourceBytes()))
                 .setFilesTotal(count(outcome.getFilesTotal()))

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Collects what the command of an import reports, for the thread that follows its job. Thread-safe. */
 public final class ImportTracker {
+    private static final String SAYS = "The import says: ";
     private static final Duration SILENCE = Duration.ofMinutes(2);
 
     private final JobProgressTracker journal;
@@ -41,12 +42,13 @@ public final class ImportTracker {
         of(job).heardNanos = System.nanoTime();
         switch (event.getEventCase()) {
             case PROGRESS -> journal.progress(job, AgentReportTruncator.brief(event.getProgress()));
-            case LOG -> journal.line(job, AgentReportTruncator.brief(event.getLog()));
+            case LOG -> journal.line(job, AgentReportTruncator.brief(event.getLog(), SAYS));
             case OUTCOME -> {
                 var _ =
                         of(job).outcome
                                 .offer(
-                                        AgentReportTruncator.brief(event.getOutcome()).toBuilder()
+                                        AgentReportTruncator.brief(event.getOutcome(), SAYS)
+                                                .toBuilder()
                                                 .addAllImported(
                                                         event.getOutcome().getImportedList())
                                                 .build());

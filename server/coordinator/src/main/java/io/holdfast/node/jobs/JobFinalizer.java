@@ -400,6 +400,9 @@ final class JobFinalizer {
             if (job.isImport() && outcome.getImportedCount() > 0) {
                 more.put(CatalogRecord.SOURCES, String.join("\n", outcome.getImportedList()));
             }
+            if (job.isImport() && outcome.getImportSeries() != 0) {
+                more.put(CatalogRecord.IMPORT_SERIES, Long.toHexString(outcome.getImportSeries()));
+            }
             if (outcome.getAfterFailed()) {
                 more.put(JobRecord.AFTER_FAILED, "true");
             }

@@ -120,10 +120,15 @@ public final class RetentionService {
     static String series(CatalogRecord record) {
         boolean whole =
                 JobRecord.isWhole(record) && !record.optional().containsKey(JobRecord.LEFT_OUT);
+        boolean imported = record.optional().containsKey(CatalogRecord.IMPORTED);
         return record.client()
-                + (record.optional().containsKey(CatalogRecord.IMPORTED) ? " imported" : "")
+                + (imported ? " imported" : "")
                 + (whole ? " " : " in part ")
-                + record.optional().getOrDefault(CatalogRecord.SOURCES, record.dataPiece());
+                + (imported
+                        ? CatalogRecord.importSeries(
+                                record.piece(), record.dataPiece(), record.optional())
+                        : record.optional()
+                                .getOrDefault(CatalogRecord.SOURCES, record.dataPiece()));
     }
 
     /** Every catalogued piece with what retention says of it at each site. */

@@ -180,4 +180,32 @@ class RetentionServiceTest {
         assertThat(new RetentionGrouping(cluster.lookup(), rows).of(rows.getLast()).alsoFor())
                 .containsExactly(RetentionService.series(rows.get(0)));
     }
+
+    private static String seriesOfImport(String field, String value) {
+        return RetentionService.series(
+                new CatalogRecord(
+                        UUID.randomUUID(),
+                        TestCluster.CRIT,
+                        "crit",
+                        "/",
+                        "files/import",
+                        "",
+                        "",
+                        1,
+                        2,
+                        0,
+                        "main",
+                        Map.of(CatalogRecord.IMPORTED, "borg/1", field, value)));
+    }
+
+    @Test
+    void anImportDisplacesOnlyThoseKnownToBeOfItsJob() {
+        assertThat(seriesOfImport("importSeries", "a"))
+                .isEqualTo(seriesOfImport("importSeries", "a"))
+                .isNotEqualTo(seriesOfImport("importSeries", "b"));
+        assertThat(seriesOfImport("sources", "/a")).isEqualTo(seriesOfImport("sources", "/a"));
+        assertThat(seriesOfImport("files", "1"))
+                .as("of unknown paths")
+                .isNotEqualTo(seriesOfImport("files", "1"));
+    }
 }
