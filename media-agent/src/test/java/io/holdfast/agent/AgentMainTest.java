@@ -6,7 +6,9 @@ import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.service.TestKeys;
 import io.holdfast.transport.auth.CertificateAuthority;
 import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The agent as a process of its own. */
 @Tag("slow")
@@ -127,5 +131,25 @@ class AgentMainTest {
         assertThat(AgentMain.run(new String[] {"--config", config(1, "data").toString()}, to, to))
                 .isEqualTo(1);
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("epoch", "truncated");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "--version",
+                "--config agent.json",
+                "join",
+                "join --json",
+                "join --no-start",
+                "join --dir",
+                "join --dir folder"
+            })
+    void anUnknownOptionIsRefused(String words) {
+        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        PrintStream stream = new PrintStream(said, true, StandardCharsets.UTF_8);
+        assertThat(AgentMain.run((words + " --no-such-option").strip().split(" "), stream, stream))
+                .isEqualTo(2);
+        assertThat(said.toString(StandardCharsets.UTF_8)).startsWith("Usage:");
     }
 }

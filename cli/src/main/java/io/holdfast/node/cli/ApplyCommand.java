@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
@@ -16,7 +17,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,8 +87,7 @@ final class ApplyCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws Exception {
         String name = file.toString().equals("-") ? "standard input" : file.toString();
-        byte[] bytes =
-                file.toString().equals("-") ? System.in.readAllBytes() : Files.readAllBytes(file);
+        byte[] bytes = InputFiles.readOrStandardInput(file);
         TextFiles.encodingWarning(name, bytes).ifPresent(output::note);
         ResourceYamlFile parsed = ResourceYamlFile.parse(name, TextFiles.decode(bytes));
         parsed.warnings(name).forEach(output::note);

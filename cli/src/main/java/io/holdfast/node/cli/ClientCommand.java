@@ -159,6 +159,12 @@ final class ClientCommand {
                         "Add all clients of a CSV file, instead of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
         private @Nullable Path from;
 
+        @Option(
+                names = "--dry-run",
+                description =
+                        "With --from: check the file and show its new clients, without adding them.")
+        private boolean dryRun;
+
         private int addAll(Path file, ClusterClient cluster, CommandOutput output)
                 throws Exception {
             if (!name.isEmpty()) {
@@ -177,6 +183,7 @@ final class ClientCommand {
                     new ClientImport.Options(
                             ResourceFieldOptions.given(spec, EditableResourceType.CLIENT),
                             invite,
+                            dryRun,
                             validity,
                             clusterDir,
                             passphraseFile);
@@ -265,6 +272,12 @@ final class ClientCommand {
         int run(ClusterClient cluster, CommandOutput output) throws Exception {
             if (from != null) {
                 return addAll(from, cluster, output);
+            }
+            if (dryRun) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "--dry-run needs --from; nothing was added.",
+                        "Name a CSV file with --from, or omit --dry-run.");
             }
             Keyed fresh = fresh(cluster, spec, name, isPrivate, passphraseFile);
             ResourceView added = fresh.view();

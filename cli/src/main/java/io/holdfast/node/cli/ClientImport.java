@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
@@ -21,8 +22,6 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -59,6 +58,7 @@ final class ClientImport {
     record Options(
             Map<String, String> defaults,
             boolean invite,
+            boolean dryRun,
             InviteExpiryOption validity,
             @Nullable Path clusterDir,
             @Nullable Path passphraseFile) {}
@@ -74,6 +74,9 @@ final class ClientImport {
             List<String> existing,
             List<JoinShellSnippet> join,
             List<String> agents) {}
+
+    /** What a dry run shows in JSON. */
+    private record Planned(List<String> wouldAdd, List<String> existing) {}
 
     private final ClusterClient cluster;
     private final CommandOutput output;
@@ -97,7 +100,7 @@ final class ClientImport {
         List<ResourceView> clients = fresh(file, rows, record);
         if (clients.isEmpty()) {
             output.result(
-                    done,
+                    wishes.dryRun() ? new Planned(List.of(), done.existing()) : done,
                     (rows.size() == 1
                                     ? "Its client is"
                                     : "All " + CliFormat.count(rows.size()) + " clients are")
@@ -116,6 +119,19 @@ final class ClientImport {
             if (!costs.text().isEmpty()) {
                 output.note(costs.text().strip());
             }
+        }
+        if (wishes.dryRun()) {
+            List<String> names = clients.stream().map(ResourceView::name).toList();
+            output.result(
+                    new Planned(names, done.existing()),
+                    names.stream()
+                                    .map(name -> "+ client " + name + "\n")
+                                    .collect(Collectors.joining())
+                            + Counts.of(names.size(), "client")
+                            + " would be added; "
+                            + CliFormat.count(done.existing().size())
+                            + " already present. Nothing was changed.");
+            return ExitCode.DONE;
         }
         openShares(clients, record);
         boolean invites =
@@ -161,12 +177,9 @@ final class ClientImport {
     }
 
     private String read(Path file) throws IOException {
-        try (InputStream in =
-                file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(4 * ClientCsvFile.MOST_CHARS + 8);
-            TextFiles.encodingWarning(file.toString(), bytes).ifPresent(output::note);
-            return TextFiles.decode(bytes);
-        }
+        byte[] bytes = InputFiles.readOrStandardInput(file);
+        TextFiles.encodingWarning(file.toString(), bytes).ifPresent(output::note);
+        return TextFiles.decode(bytes);
     }
 
     private Map<String, String> given(ResourceYamlFile.Entry row) {

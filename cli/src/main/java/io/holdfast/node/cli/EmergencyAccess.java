@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
@@ -51,7 +52,7 @@ record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members)
     ClusterClient client(Consumer<String> notes) throws IOException, CertificateException {
         Mbr mbr =
                 MbrFormat.parse(
-                        TextFiles.decode(Files.readAllBytes(node.mbr())),
+                        TextFiles.decode(InputFiles.read(node.mbr())),
                         ClusterFolderLayout.readPublicKey(
                                 node.identity().resolve("cluster-pub.pem")));
         String name = "passphrase@" + node.node();

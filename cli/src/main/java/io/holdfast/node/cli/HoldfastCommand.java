@@ -3,6 +3,7 @@ package io.holdfast.node.cli;
 import com.fasterxml.jackson.core.JacksonException;
 import com.google.common.base.Throwables;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.TerminalEscaper;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
@@ -235,10 +236,25 @@ public final class HoldfastCommand implements Runnable {
         boolean json = Arrays.asList(args).contains("--json");
         line.setParameterExceptionHandler((e, given) -> usage(mistyped(e, given), out, err, json));
         line.setExecutionExceptionHandler((e, command, parsed) -> failed(e, out, err, json));
+        CommandLine.IExecutionStrategy execution = line.getExecutionStrategy();
+        line.setExecutionStrategy(parsed -> execution.execute(withoutUnknownWords(parsed)));
         int code = Verbose.run(List.of(args).contains(Verbose.OPTION), () -> line.execute(args));
         out.flush();
         err.flush();
         return code;
+    }
+
+    /** Picocli skips this check after an option that waives required ones, as {@code client add --from} does. */
+    private static CommandLine.ParseResult withoutUnknownWords(CommandLine.ParseResult parsed) {
+        List<CommandLine> commands = parsed.asCommandLineList();
+        boolean help = commands.stream().anyMatch(CommandLine::isUsageHelpRequested);
+        for (CommandLine command : commands) {
+            if (!help && !command.getUnmatchedArguments().isEmpty()) {
+                throw new CommandLine.UnmatchedArgumentException(
+                        command, command.getUnmatchedArguments());
+            }
+        }
+        return parsed;
     }
 
     /** The whole tree of commands, with those that other jars contribute. */
@@ -482,6 +498,10 @@ public final class HoldfastCommand implements Runnable {
             }
             case FormatException format -> {
                 tell(usageView(String.valueOf(format.getMessage())), out, err, json);
+                yield ExitCode.USAGE;
+            }
+            case InputFiles.TooLarge large -> {
+                tell(usageView(ErrorText.of(large)), out, err, json);
                 yield ExitCode.USAGE;
             }
             case NoSuchFileException file -> {

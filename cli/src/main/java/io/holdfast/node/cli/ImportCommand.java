@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.imports.ForeignBackup;
 import io.holdfast.node.imports.foreign.BorgRepository;
@@ -154,7 +155,7 @@ final class ImportCommand {
             if (passwordFile != null) {
                 return Map.of(
                         variable,
-                        TextFiles.decode(Files.readAllBytes(passwordFile))
+                        TextFiles.decode(InputFiles.read(passwordFile))
                                 .lines()
                                 .findFirst()
                                 .orElse(""));

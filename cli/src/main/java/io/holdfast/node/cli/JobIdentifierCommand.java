@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.modeswitch.AddressResolution;
@@ -182,13 +183,13 @@ final class JobIdentifierCommand {
                         "There is no file of rows " + file + ".",
                         "Each line: LOCAL[:port] REMOTE[:port].");
             }
-            if (TextFiles.decode(Files.readAllBytes(file)).stripLeading().startsWith("{")) {
+            if (TextFiles.decode(InputFiles.read(file)).stripLeading().startsWith("{")) {
                 List<Resource> resources = ResourceSeedFile.read(file);
                 return AddressMap.of(resources);
             }
             List<ReplicationResource> parsed = new ArrayList<>();
             int number = 0;
-            for (String line : TextFiles.decode(Files.readAllBytes(file)).lines().toList()) {
+            for (String line : TextFiles.decode(InputFiles.read(file)).lines().toList()) {
                 number++;
                 String row = line.strip();
                 if (row.isEmpty() || row.startsWith("#")) {

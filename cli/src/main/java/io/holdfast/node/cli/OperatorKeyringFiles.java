@@ -7,6 +7,7 @@ import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.init.ClusterFolderLayout;
@@ -99,7 +100,7 @@ final class OperatorKeyringFiles {
 
     private static Optional<Keyring> keyringIn(Path file) throws IOException {
         return Files.isRegularFile(file)
-                ? EncryptedKeyFile.keyring(TextFiles.decode(Files.readAllBytes(file)))
+                ? EncryptedKeyFile.keyring(TextFiles.decode(InputFiles.read(file)))
                 : Optional.empty();
     }
 
@@ -120,13 +121,13 @@ final class OperatorKeyringFiles {
     private static Optional<MbrRecoveryKeys> mbrKeys(Path home) throws IOException {
         Path file = home.resolve(MBR);
         return Files.isRegularFile(file)
-                ? MbrRecoveryKeys.in(TextFiles.decode(Files.readAllBytes(file)))
+                ? MbrRecoveryKeys.in(TextFiles.decode(InputFiles.read(file)))
                 : Optional.empty();
     }
 
     private static void writeMbrKeys(Path home, MbrRecoveryKeys next) throws IOException {
         Path file = home.resolve(MBR);
-        String text = TextFiles.decode(Files.readAllBytes(file));
+        String text = TextFiles.decode(InputFiles.read(file));
         String line = MbrFormat.keysLine(MbrRecoveryKeys.in(text).orElseThrow().toJson());
         DurableFile.writePrivate(
                 file, text.replace(line, MbrFormat.keysLine(next.toJson())).getBytes(UTF_8));

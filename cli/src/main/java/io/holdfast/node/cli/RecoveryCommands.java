@@ -3,6 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
 import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
@@ -113,7 +114,7 @@ final class RecoveryCommands {
             if (file != null) {
                 UnlockedMbr.requireKeys(file);
                 from = file;
-                text = TextFiles.decode(Files.readAllBytes(file));
+                text = TextFiles.decode(InputFiles.read(file));
             } else if (store != null) {
                 from = StoreKeysFile.copies(store).getFirst();
                 text = inStore(store);
@@ -308,7 +309,7 @@ final class RecoveryCommands {
                         "Run this on the node's machine, or name its node.yml with --config. If its folder is lost: holdfast recover --help");
             }
             UnlockedMbr.requireKeys(config.mbr());
-            String text = TextFiles.decode(Files.readAllBytes(config.mbr()));
+            String text = TextFiles.decode(InputFiles.read(config.mbr()));
             try (UnlockedMbr mbr = MbrOptions.unlock(text, config.mbr(), passphraseFile)) {
                 runner.moveNode(mbr, config, to, findings);
             }

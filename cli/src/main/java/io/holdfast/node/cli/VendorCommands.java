@@ -7,6 +7,7 @@ import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.VendorKeys;
 import io.holdfast.agent.packages.VendorTrustStatement;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.api.Saved;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -16,7 +17,6 @@ import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.Pem;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,7 +68,6 @@ final class VendorCommands {
             },
             footer = {"", "Example: holdfast method trust acme.pem"})
     static final class Trust extends ApiCommand {
-        private static final int MAX_BYTES = 4096;
 
         @Parameters(
                 index = "0",
@@ -91,10 +90,7 @@ final class VendorCommands {
                             name != null
                                     ? name
                                     : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
-            List<PublicKey> keys;
-            try (InputStream in = Files.newInputStream(path)) {
-                keys = publicKeys(path, TextFiles.decode(in.readNBytes(MAX_BYTES)));
-            }
+            List<PublicKey> keys = publicKeys(path, TextFiles.decode(InputFiles.read(path)));
             MethodStatementClient repository = new MethodStatementClient(cluster);
             boolean drops = !keys.containsAll(repository.keys(vendor));
             Saved<VendorTrustStatement> saved = repository.trust(vendor, keys);
@@ -239,7 +235,7 @@ final class VendorCommands {
 
         @Override
         public Integer call() throws IOException {
-            byte[] saved = Files.readAllBytes(dir.resolve(PackageManifest.FILE));
+            byte[] saved = InputFiles.read(dir.resolve(PackageManifest.FILE));
             String text = TextFiles.decode(saved);
             if (!text.lines()
                     .toList()

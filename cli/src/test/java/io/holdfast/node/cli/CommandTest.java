@@ -36,6 +36,7 @@ import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.RandomAccessFile;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,6 +55,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -572,6 +574,7 @@ class CommandTest {
         LOCAL.newerPieces = List.of();
         String id = FakeNodeApi.PIECE.toString();
         assertThat(asked("ls", id.substring(0, 9)).code()).isZero();
+        assertThat(asked("ls", id.substring(0, 9) + ":/nowhere").err()).contains("not in backup");
         assertThat(asked("ls", "crit:/home/docs").code()).isZero();
         assertThat(asked("ls", "crit:/etc").err()).contains("has no backup of /etc");
         assertThat(asked("ls", "crit:/home", "--at", "2001-01-01").err())
@@ -1700,6 +1703,18 @@ class CommandTest {
         assertThat(LOCAL.resources).noneMatch(r -> r.name().equals("h1"));
 
         Files.writeString(hosts, "name,dr-address\nh1,h1.dr\nh2,\n");
+        Function<String, Result> addWith =
+                option ->
+                        asked(
+                                Stream.concat(Stream.of(add), Stream.of(option))
+                                        .toArray(String[]::new));
+        assertThat(addWith.apply("--critcal").err()).contains("has no option --critcal");
+        assertThat(addWith.apply("--dry-run").out())
+                .contains("+ client h1", "2 clients would be added");
+        assertThat(asked("client", "add", "h1", "--source", "/etc", "--dry-run").code())
+                .isEqualTo(ExitCode.USAGE);
+        assertThat(LOCAL.resources).noneMatch(r -> r.name().equals("h1"));
+
         Result added = asked(add);
         assertThat(added.code()).as(added.err()).isZero();
         assertThat(added.out().lines().map(line -> line.split(",", 2)[0]))
@@ -1710,6 +1725,35 @@ class CommandTest {
         Result again = asked(add);
         assertThat(again.out()).contains("client/h3/local").doesNotContain("client/h1");
         assertThat(again.err()).contains("1 that already existed");
+    }
+
+    @Test
+    void aHugeFileIsRefusedByItsName() throws IOException {
+        Path huge = temp.resolve("huge");
+        try (RandomAccessFile sparse = new RandomAccessFile(huge.toFile(), "rw")) {
+            sparse.setLength(3L << 30);
+        }
+        for (String command :
+                List.of(
+                        "client add --from HUGE CONTEXT",
+                        "apply -f HUGE CONTEXT",
+                        "status --context HUGE",
+                        "method trust HUGE CONTEXT",
+                        "key check --passphrase-file HUGE CONTEXT",
+                        "verify-mbr --mbr HUGE PASS",
+                        "audit verify --file HUGE CONTEXT")) {
+            Result refused =
+                    holdfast(
+                            command.replace("HUGE", huge.toString())
+                                    .replace("CONTEXT", "--context " + context)
+                                    .replace("PASS", "--passphrase-file " + passphrase)
+                                    .split(" "));
+            assertThat(refused.code()).as(command).isIn(ExitCode.USAGE, ExitCode.FAILED);
+            assertThat(refused.err())
+                    .as(command)
+                    .contains(huge.toString())
+                    .doesNotContain("bug", "--help");
+        }
     }
 
     @Test

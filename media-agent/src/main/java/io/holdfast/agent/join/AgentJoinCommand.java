@@ -101,7 +101,10 @@ public final class AgentJoinCommand {
         }
         boolean json = rest.remove("--json");
         boolean start = !rest.remove("--no-start");
-        if (!rest.isEmpty() && (rest.size() != 2 || !rest.getFirst().equals("--dir"))) {
+        if (!rest.isEmpty()
+                && (rest.size() != 2
+                        || !rest.getFirst().equals("--dir")
+                        || rest.getLast().startsWith("--"))) {
             err.print(USAGE);
             return WRONG_USE;
         }

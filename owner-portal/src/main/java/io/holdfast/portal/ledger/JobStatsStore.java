@@ -1,6 +1,7 @@
 package io.holdfast.portal.ledger;
 
 import com.google.common.base.Throwables;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.PortalConfig;
 import io.holdfast.node.api.FeedApi;
 import io.holdfast.standard.TextFiles;
@@ -64,7 +65,7 @@ public final class JobStatsStore implements AutoCloseable {
                     "mariadb",
                     server.url(),
                     server.user(),
-                    TextFiles.firstLine(Files.readAllBytes(server.passwordFile())));
+                    TextFiles.firstLine(InputFiles.read(server.passwordFile())));
         } catch (FileSystemException e) {
             throw new IOException(
                     "The portal cannot read "

@@ -1,6 +1,7 @@
 package io.holdfast.agent.config;
 
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -138,7 +139,7 @@ public record AgentConfig(
             if (Files.size(file) > MAX_BYTES) {
                 throw new Invalid(List.of(file + ": longer than " + MAX_BYTES + " bytes"));
             }
-            String text = TextFiles.decode(Files.readAllBytes(file));
+            String text = TextFiles.decode(InputFiles.read(file));
             Path folder = file.toAbsolutePath().getParent();
             return parse(text, folder == null ? Path.of("/") : folder, file.toString());
         } catch (NoSuchFileException e) {

@@ -2,6 +2,7 @@ package io.holdfast.agent.config;
 
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ public final class ClientKeysFile {
             if (Files.size(file) > MAX_BYTES) {
                 throw new IOException("file " + file + " is not a client key file: it is too long");
             }
-            bytes = Files.readAllBytes(file);
+            bytes = InputFiles.read(file);
         } catch (NoSuchFileException e) {
             throw new IOException(
                     "file "

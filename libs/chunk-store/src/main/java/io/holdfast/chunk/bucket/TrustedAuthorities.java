@@ -1,9 +1,10 @@
 package io.holdfast.chunk.bucket;
 
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -18,7 +19,7 @@ public final class TrustedAuthorities {
 
     /** Trusts the certificates of a PEM file, and no others. */
     public static TrustManager[] read(Path pem) throws IOException {
-        try (InputStream in = Files.newInputStream(pem)) {
+        try (InputStream in = new ByteArrayInputStream(InputFiles.read(pem))) {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
             for (Certificate one :

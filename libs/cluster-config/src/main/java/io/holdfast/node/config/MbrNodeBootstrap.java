@@ -1,5 +1,6 @@
 package io.holdfast.node.config;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.standard.FormatException;
@@ -80,7 +81,7 @@ public final class MbrNodeBootstrap {
             if (Files.size(file) > MAX_BYTES) {
                 throw new FormatException("MBR", Files.size(file) + " bytes", 0, "a small file");
             }
-            return MbrFormat.parseUnverified(TextFiles.decode(Files.readAllBytes(file)));
+            return MbrFormat.parseUnverified(TextFiles.decode(InputFiles.read(file)));
         } catch (FormatException e) {
             throw new IOException(
                     "The MBR "

@@ -1,5 +1,6 @@
 package io.holdfast.node.config;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.common.config.ConfigException.Problem;
@@ -59,7 +60,7 @@ final class NodeConfigReader {
                     List.of(new Problem(1, "is larger than 64 KiB; not a node.yml")));
         }
         NodeConfig config =
-                new NodeConfigReader(file, mbr).parse(TextFiles.decode(Files.readAllBytes(file)));
+                new NodeConfigReader(file, mbr).parse(TextFiles.decode(InputFiles.read(file)));
         LegacyIdentityDetector.refuse(config.identity(), "The node of " + file);
         return config;
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.chunk.Keyring;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
@@ -32,7 +33,7 @@ public record KeyringFolder(Path home) {
     /** The keyring in the file; empty when it has none, or a damaged one. */
     public Optional<Keyring> keyring() throws IOException {
         try {
-            return EncryptedKeyFile.keyring(TextFiles.decode(Files.readAllBytes(file())));
+            return EncryptedKeyFile.keyring(TextFiles.decode(InputFiles.read(file())));
         } catch (FormatException e) {
             return Optional.empty();
         }

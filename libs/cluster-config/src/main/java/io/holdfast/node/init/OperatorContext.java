@@ -1,6 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -75,7 +76,7 @@ public record OperatorContext(
 
     /** Writes it to its file, whole or not at all. */
     public void save() throws IOException {
-        JsonView old = Json.parse(TextFiles.decode(Files.readAllBytes(file))).view();
+        JsonView old = Json.parse(TextFiles.decode(InputFiles.read(file))).view();
         String text =
                 print(
                         cluster,
@@ -125,7 +126,7 @@ public record OperatorContext(
      * @throws FormatException with the place
      */
     public static OperatorContext read(Path file) throws IOException {
-        OperatorContext context = parse(TextFiles.decode(Files.readAllBytes(file)), file);
+        OperatorContext context = parse(TextFiles.decode(InputFiles.read(file)), file);
         LegacyIdentityDetector.refuse(context.identity(), "The operator's context " + file);
         return context;
     }

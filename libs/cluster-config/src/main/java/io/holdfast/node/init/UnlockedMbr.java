@@ -3,6 +3,7 @@ package io.holdfast.node.init;
 import io.holdfast.chunk.LegacyFormatMessage;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Mbr;
@@ -62,7 +63,7 @@ public final class UnlockedMbr implements AutoCloseable {
      */
     public static void requireKeys(Path file) throws IOException {
         var _ = MbrNodeBootstrap.read(file);
-        if (MbrFormat.keys(TextFiles.decode(Files.readAllBytes(file))).isEmpty()) {
+        if (MbrFormat.keys(TextFiles.decode(InputFiles.read(file))).isEmpty()) {
             // Where format 1 kept the root certificate: in a node's folder, and in that of init.
             for (String identity : List.of("identity", "ca/root")) {
                 LegacyIdentityDetector.refuse(file.resolveSibling(identity), "The MBR " + file);
@@ -94,7 +95,7 @@ public final class UnlockedMbr implements AutoCloseable {
             Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
         var _ = MbrNodeBootstrap.read(file);
-        return open(TextFiles.decode(Files.readAllBytes(file)), file, passphrase, clock, random);
+        return open(TextFiles.decode(InputFiles.read(file)), file, passphrase, clock, random);
     }
 
     /** The same for the text of an MBR, which was found in {@code file}. */

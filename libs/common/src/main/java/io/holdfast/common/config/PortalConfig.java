@@ -1,5 +1,6 @@
 package io.holdfast.common.config;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.TextFiles;
@@ -64,7 +65,7 @@ public record PortalConfig(
         YamlSection root =
                 YamlSection.read(
                         file.toString(),
-                        TextFiles.decode(Files.readAllBytes(file)),
+                        TextFiles.decode(InputFiles.read(file)),
                         "listen, identity and nodes",
                         problems);
         Optional<Endpoint> listen = root.value("listen", true, ADDRESS, PortalConfig::address);

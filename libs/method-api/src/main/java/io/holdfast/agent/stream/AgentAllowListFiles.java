@@ -1,6 +1,7 @@
 package io.holdfast.agent.stream;
 
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +47,7 @@ public final class AgentAllowListFiles {
             return List.of();
         }
         require(file, top);
-        return TextFiles.decode(Files.readAllBytes(file))
+        return TextFiles.decode(InputFiles.read(file))
                 .lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))

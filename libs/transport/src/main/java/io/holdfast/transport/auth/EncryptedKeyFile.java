@@ -4,12 +4,12 @@ import io.holdfast.chunk.Argon2id;
 import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.PassphraseSpellings;
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -148,7 +148,7 @@ public final class EncryptedKeyFile {
         PassphraseSpellings.Opener<PrivateKey, IOException> opener =
                 with -> open(sealed, file, with);
         try {
-            Optional<Keyring> keyring = keyring(TextFiles.decode(Files.readAllBytes(file)));
+            Optional<Keyring> keyring = keyring(TextFiles.decode(InputFiles.read(file)));
             return keyring.isPresent()
                     ? keyring.get().unlock(passphrase).open(opener)
                     : PassphraseSpellings.open(passphrase, opener);

@@ -2,6 +2,7 @@ package io.holdfast.transport.pki;
 
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.TextFiles;
 import java.io.ByteArrayInputStream;
@@ -185,7 +186,7 @@ public final class Pem {
             if (Files.size(file) > MAX_BYTES) {
                 throw new IOException("PEM file " + file + " is longer than 1 MiB");
             }
-            return Files.readAllBytes(file);
+            return InputFiles.read(file);
         } catch (NoSuchFileException e) {
             throw new IOException("PEM file " + file + " is missing", e);
         }

@@ -1,6 +1,7 @@
 package io.holdfast.node.state;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.InputFiles;
 import io.holdfast.modeswitch.TopologyChangeSteps;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.EscrowedFiles;
@@ -80,7 +81,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
                             + ". Copy it from another node, or name the right file with --mbr");
         }
         try {
-            String text = TextFiles.decode(Files.readAllBytes(file));
+            String text = TextFiles.decode(InputFiles.read(file));
             Mbr claimed = MbrFormat.parseUnverified(text);
             if (!claimed.cluster().equals(cluster)) {
                 throw new IOException(

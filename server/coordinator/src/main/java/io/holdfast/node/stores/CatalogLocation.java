@@ -4,6 +4,7 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYamlEditor;
@@ -46,10 +47,7 @@ public final class CatalogLocation {
         Path next = Path.of(node.file() + ".next");
         byte[] text =
                 NodeYamlEditor.serving(
-                                TextFiles.decode(Files.readAllBytes(file)),
-                                node.roles(),
-                                name,
-                                port)
+                                TextFiles.decode(InputFiles.read(file)), node.roles(), name, port)
                         .getBytes(StandardCharsets.UTF_8);
         DurableFile.write(next, text);
         try {
@@ -71,6 +69,6 @@ public final class CatalogLocation {
                 : CatalogDatabaseConfig.of(
                         mariaDb.get().url(),
                         mariaDb.get().user(),
-                        TextFiles.firstLine(Files.readAllBytes(mariaDb.get().passwordFile())));
+                        TextFiles.firstLine(InputFiles.read(mariaDb.get().passwordFile())));
     }
 }
