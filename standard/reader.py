@@ -582,6 +582,17 @@ def open_root(piece: Piece, recovery_key: Key) -> Reference:
 # KEYS.md
 
 
+def wide_encoding(file: bytes) -> str | None:
+    """The encoding of a passphrase file in UTF-32 or UTF-16."""
+    for encoding in "utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be":
+        if file.startswith("\ufeff".encode(encoding)):
+            return encoding
+    even, odd = file[::2].count(0), file[1::2].count(0)
+    if len(file) % 2 or abs(even - odd) <= len(file) // 32:
+        return None
+    return "utf-16-be" if even > odd else "utf-16-le"
+
+
 def spellings(file: bytes) -> list[bytes]:
     """The bytes to try for a passphrase file: the normalized passphrase, then
     the spellings of release 0.2."""
@@ -592,16 +603,15 @@ def spellings(file: bytes) -> list[bytes]:
     def misread(data: bytes) -> str:
         return first_line(data.decode(errors="replace"))
 
-    try:
-        given = first_line(
-            file.decode(
-                "utf-16"
-                if file[:2] in (b"\xff\xfe", b"\xfe\xff")
-                else "utf-8-sig"
-            )
-        )
-    except UnicodeDecodeError:
-        given = first_line(file.decode("cp1252", "replace"))
+    if encoding := wide_encoding(file):
+        text = file.decode(encoding, "replace")
+        given = first_line(text.removeprefix("\ufeff"))
+    else:
+        line = re.split(b"[\r\n]", file.removeprefix(b"\xef\xbb\xbf"))[0]
+        try:
+            given = line.decode()
+        except UnicodeDecodeError:
+            given = line.decode("cp1252", "replace")
     normal = re.sub(
         r"[^\S\x85\xa0\u2007\u202f]+\Z",
         "",
@@ -888,6 +898,7 @@ class Node:
             len(bodies) == 1 and bodies[0] in expected,
             "a node has the wrong body",
         )
+        self.omissions = message.repeated(8)
         self.children = [
             Reference(child, keys[32 * number:32 * number + 32])
             for number, child in enumerate(ids)
@@ -994,6 +1005,9 @@ def root_entry(frames: Frames, root: Reference) -> Entry:
         and entries[0].type in (stat.S_IFREG, stat.S_IFDIR),
         "invalid root node",
     )
+    for omitted in node.omissions:
+        path = os.fsdecode(omitted.blob(1))
+        warning(f"the backup is incomplete at ./{path}: {omitted.text(2)}")
     return entries[0]
 
 

@@ -73,6 +73,16 @@ class ExtractIT {
     }
 
     @Test
+    void theOmissionsOfAFrozenBackupAreReported() throws Exception {
+        sh(0, "mkdir frozen; tar -xf $KIT/samples/omissions.tar.xz -C frozen");
+        assertThat(
+                        sh(
+                                6,
+                                "holdfast extract office --store frozen/store --passphrase-file frozen/passphrase --target drive"))
+                .contains("incomplete at /rclone:/drive:/refused");
+    }
+
+    @Test
     void aMountEqualsTheSource() throws Exception {
         sh(
                 0,

@@ -7,19 +7,25 @@ import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.auth.EncryptedKeyFile;
+import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.RevocationLookup;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -196,5 +202,31 @@ class KeyringTest {
                 .isEqualTo(members.credentials());
         folder.adopt(mainConverted, LATER);
         assertThat(folder.keyring()).isEqualTo(KeyringSlots.keyring(mainConverted));
+    }
+
+    @Test
+    void theStandardsVectorOfASignedKeyVerifies() throws IOException {
+        JsonView vector =
+                Json.parse(
+                                Files.readString(
+                                        Path.of(
+                                                System.getProperty("holdfast.sources"),
+                                                "standard/vectors.json")))
+                        .view()
+                        .optional("domainKeySignature")
+                        .orElseThrow();
+        JsonView info = vector.optional("info").orElseThrow();
+        Map<String, byte[]> slots = new TreeMap<>();
+        for (String slot : List.of("keyring", "recovery", "secret", "signer", "signature")) {
+            slots.put(slot, Base64.getDecoder().decode(info.string("slot." + slot)));
+        }
+        DomainKeyResource key =
+                DomainKeyResource.of(vector.string("name"), info.uuid("domain"), 1, slots);
+        assertThat(
+                        KeyringSlots.isSigned(
+                                key,
+                                Pem.certificates(vector.string("root")).getFirst(),
+                                RevocationLookup.NONE))
+                .isTrue();
     }
 }
