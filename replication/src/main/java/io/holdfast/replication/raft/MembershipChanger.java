@@ -7,12 +7,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +62,8 @@ final class MembershipChanger {
 
     /** Repeats when the members have changed under it, or when the leader has. */
     void reconfigure(UUID lineage, UnaryOperator<List<RaftMember>> change) throws IOException {
-        for (int attempt = 1; ; attempt++) {
+        long deadline = System.nanoTime() + maxChangeNanos();
+        while (true) {
             List<RaftMember> now = ratis.members(lineage);
             List<RaftMember> next = change.apply(now);
             if (now.equals(
@@ -66,21 +72,18 @@ final class MembershipChanger {
             }
             try {
                 RatisNode.requireSuccess(
-                        ratis.client(lineage)
-                                .admin()
-                                .setConfiguration(
-                                        SetConfigurationRequest.Arguments.newBuilder()
-                                                .setServersInCurrentConf(peers(now, true))
-                                                .setListenersInCurrentConf(peers(now, false))
-                                                .setServersInNewConf(peers(next, true))
-                                                .setListenersInNewConf(peers(next, false))
-                                                .setMode(
-                                                        SetConfigurationRequest.Mode
-                                                                .COMPARE_AND_SET)
-                                                .build()));
+                        setConfiguration(
+                                lineage,
+                                SetConfigurationRequest.Arguments.newBuilder()
+                                        .setServersInCurrentConf(peers(now, true))
+                                        .setListenersInCurrentConf(peers(now, false))
+                                        .setServersInNewConf(peers(next, true))
+                                        .setListenersInNewConf(peers(next, false))
+                                        .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+                                        .build()));
             } catch (IOException e) {
                 LOG.debug("{}: members of {} not changed to {}", ratis.self(), lineage, next, e);
-                if (!ratis.isOpen(lineage) || attempt >= ratis.attempts()) {
+                if (!ratis.isOpen(lineage) || System.nanoTime() - deadline >= 0) {
                     throw new IOException(
                             "The members of lineage "
                                     + lineage
@@ -95,6 +98,38 @@ final class MembershipChanger {
             }
             RatisNode.pause();
         }
+    }
+
+    /** Longer than a joining node may be silent; see {@link RatisProperties}. */
+    private long maxChangeNanos() {
+        return settings.submitTimeout()
+                .plus(settings.electionMax().multipliedBy(3))
+                .multipliedBy(2)
+                .toNanos();
+    }
+
+    /** A leader calls its own server: a client gives up after seconds, and each of its retries is logged as a conflict. */
+    private RaftClientReply setConfiguration(
+            UUID lineage, SetConfigurationRequest.Arguments members) throws IOException {
+        RaftServer.Division own = ratis.division(lineage).orElse(null);
+        if (own == null || !own.getInfo().isLeader()) {
+            return ratis.client(lineage).admin().setConfiguration(members);
+        }
+        SetConfigurationRequest request =
+                new SetConfigurationRequest(
+                        ClientId.randomId(),
+                        ratis.self(),
+                        own.getMemberId().getGroupId(),
+                        0,
+                        members);
+        return RaftHost.await(
+                own.getRaftServer()
+                        .setConfigurationAsync(request)
+                        .copy()
+                        .orTimeout(maxChangeNanos(), TimeUnit.NANOSECONDS)
+                        // As through a client, every failure is an IOException.
+                        .exceptionallyCompose(e ->
+                                CompletableFuture.failedFuture(new IOException(e.toString(), e))));
     }
 
     private List<RaftPeer> peers(List<RaftMember> members, boolean voters) {

@@ -1,6 +1,7 @@
 package io.holdfast.replication.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.SeedSnapshot;
@@ -114,6 +115,17 @@ class SlowFollowerTest {
                 .as("the leader's patience with a silent node")
                 .isGreaterThan(RaftSettings.LOOPBACK.electionMax().multipliedBy(10));
         assertCatchesUp();
+    }
+
+    @Test
+    void theAdoptionOfANodeThatStaysSilentIsGivenUp() {
+        CodeInjectionForTesting.put(
+                RECEIVED,
+                (_, _, _) -> {
+                    diskWorks.join();
+                    return true;
+                });
+        assertThatThrownBy(adoption::get).hasMessageContaining("could not be changed");
     }
 
     private void awaitResend() throws Exception {
