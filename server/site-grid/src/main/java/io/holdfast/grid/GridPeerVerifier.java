@@ -76,7 +76,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
         }
     }
 
-    /** @param socket null at the second port, where Ignite does not say who has connected */
+    /** @param socket null where Ignite does not say who has connected */
     private void admit(X509Certificate[] chain, @Nullable Socket socket)
             throws CertificateException {
         PeerIdentity shown = tls.judge(List.of(chain));

@@ -1,10 +1,7 @@
 package io.holdfast.grid;
 
-import io.holdfast.common.BindAddressChooser;
 import io.holdfast.storage.grid.ComputeGrid;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -37,43 +34,32 @@ final class IgniteConfigFactory {
     private IgniteConfigFactory() {}
 
     /**
-     * @param host under which the others reach this member
      * @param joinable the hosts of the members to join, in the order in which they are tried
      * @param failed notified when the node cannot go on
      */
     static IgniteConfiguration of(
             String self,
-            String host,
+            GridAddress address,
+            GridPorts ports,
             Supplier<List<String>> joinable,
             Path work,
             Factory<SSLContext> tls,
             Consumer<String> failed) {
-        TcpDiscoverySpi discovery =
-                new TcpDiscoverySpi() {
-                    // In order, where Ignite would shuffle them: of two grids, everybody joins the
-                    // same.
-                    @Override
-                    protected Collection<InetSocketAddress> resolvedAddresses() {
-                        return joinable.get().stream()
-                                .map(other -> new InetSocketAddress(other, ComputeGrid.PORT))
-                                .toList();
-                    }
-                };
+        TcpDiscoverySpi discovery = new RelayedDiscoverySpi(ports, address, joinable);
         discovery
                 .setLocalPort(ComputeGrid.PORT)
                 .setLocalPortRange(0)
                 .setJoinTimeout(30_000)
                 .setIpFinder(new TcpDiscoveryVmIpFinder(true));
         TcpCommunicationSpi communication = new TcpCommunicationSpi();
-        communication.setLocalPort(ComputeGrid.PORT + 1);
-        communication.setLocalPortRange(0);
+        communication.setLocalAddress(GridPorts.LOOPBACK.getHostAddress());
         communication.setSelectorsCount(1);
         communication.setMessageQueueLimit(1_024);
         return new IgniteConfiguration()
-                .setIgniteInstanceName(self + "@" + host + "#" + LIVES.incrementAndGet())
+                .setIgniteInstanceName(self + "@" + address.host() + "#" + LIVES.incrementAndGet())
                 .setConsistentId(self)
-                .setLocalHost(BindAddressChooser.host(host))
-                .setAddressResolver(bound -> List.of(new InetSocketAddress(host, bound.getPort())))
+                .setLocalHost(address.local().getHostAddress())
+                .setAddressResolver(bound -> List.of(address.external(bound.getPort())))
                 .setMetricExporterSpi(new NoopMetricExporterSpi())
                 .setWorkDirectory(work.toAbsolutePath().toString())
                 .setClassLoader(IgniteConfigFactory.class.getClassLoader())

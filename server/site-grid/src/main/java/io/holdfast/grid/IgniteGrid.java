@@ -22,6 +22,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
 import org.apache.ignite.Ignite;
 import org.apache.ignite.cluster.ClusterNode;
 import org.apache.ignite.compute.ComputeTaskFuture;
@@ -115,19 +116,22 @@ final class IgniteGrid implements ComputeGrid {
         AtomicReference<@Nullable String> failure = new AtomicReference<>();
         Consumer<String> failed = why -> failure.compareAndSet(null, why);
         String host = hosts.getOrDefault(self, "localhost");
-        GridProbe probe =
-                new GridProbe(verifier.contexts().create(), BindAddressChooser.host(host));
-        try (IgniteLifecycle node =
-                new IgniteLifecycle(
-                        IgniteConfigFactory.of(
-                                self,
-                                host,
-                                () -> probe.open(others()),
-                                Files.createDirectories(work),
-                                verifier.contexts(),
-                                failed),
-                        worker,
-                        failed)) {
+        GridAddress address = GridAddress.of(host, others());
+        SSLContext context = verifier.contexts().create();
+        GridProbe probe = new GridProbe(context, address.local().getHostAddress());
+        try (GridPorts ports = new GridPorts(BindAddressChooser.host(host), context, failed);
+                IgniteLifecycle node =
+                        new IgniteLifecycle(
+                                IgniteConfigFactory.of(
+                                        self,
+                                        address,
+                                        ports,
+                                        () -> probe.open(others()),
+                                        Files.createDirectories(work),
+                                        verifier.contexts(),
+                                        failed),
+                                worker,
+                                failed)) {
             lifecycle = node;
             List<String> told = List.of();
             for (int apart = 0, looks = 1; rests(LOOK); looks++) {
@@ -138,7 +142,7 @@ final class IgniteGrid implements ComputeGrid {
                 if (why.isPresent()) {
                     return why.get();
                 }
-                if (!host.equals(hosts.getOrDefault(self, host))) {
+                if (!host.equals(hosts.getOrDefault(self, host)) || address.isGone()) {
                     return "this member has another address";
                 }
                 List<String> present = present();

@@ -13,8 +13,11 @@ import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -30,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
@@ -222,6 +226,73 @@ class IgniteGridTest {
     }
 
     @Test
+    void aNodeThatCannotStopIsReplaced() throws Exception {
+        ComputeGrid a = start("a", TWO);
+        start("b", TWO);
+        awaitAnswer(a, "b");
+        Ignite stuck = Objects.requireNonNull(((IgniteGrid) a).ignite());
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        try {
+            var _ =
+                    stuck.compute(stuck.cluster().forLocal())
+                            .runAsync(() -> {
+                                begun.complete(null);
+                                released.join(); // ignores interrupts
+                            });
+            begun.get();
+            Map<String, String> withoutB = Map.of("a", A, "c", C);
+            a.members(withoutB);
+            ComputeGrid c = start("c", withoutB);
+            await(() -> !stuck.equals(((IgniteGrid) a).ignite()));
+            awaitAnswer(a, "c");
+            awaitAnswer(c, "a");
+        } finally {
+            released.complete(null);
+        }
+    }
+
+    @Test
+    void silentStrangersAreLimitedAndKeepNoMemberOut() throws Exception {
+        ComputeGrid a = start("a", TWO);
+        awaitAnswer(a, "a");
+        List<SocketChannel> strangers = new ArrayList<>();
+        try {
+            for (int i = 0; i < 400; i++) {
+                SocketChannel stranger = SocketChannel.open();
+                strangers.add(stranger);
+                stranger.bind(new InetSocketAddress(C, 0))
+                        .connect(new InetSocketAddress(A, ComputeGrid.PORT + i % 2));
+                stranger.configureBlocking(false);
+            }
+            // A port accepts in order, so it has then decided on all strangers.
+            for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
+                assertThat(
+                                getsIn(
+                                        identity("storage", "b")
+                                                .sslContext(PeerIdentity.PRODUCTION),
+                                        port))
+                        .isTrue();
+            }
+            assertThat(countOpen(strangers)).isLessThanOrEqualTo(2 * GridPorts.MAX_PENDING);
+            awaitAnswer(start("b", TWO), "a");
+            await(() -> countOpen(strangers) == 0);
+        } finally {
+            for (SocketChannel stranger : strangers) {
+                stranger.close();
+            }
+        }
+    }
+
+    private static int countOpen(List<SocketChannel> connections) throws IOException {
+        int open = 0;
+        for (SocketChannel connection : connections) {
+            open += connection.read(ByteBuffer.allocate(1_024)) < 0 ? 0 : 1;
+        }
+        return open;
+    }
+
+    @Test
     void membersAloneGetInAndRunListedClassesAlone() throws Exception {
         Set<Integer> before = ports();
         ComputeGrid a = start("a", TWO);
@@ -284,7 +355,7 @@ class IgniteGridTest {
         }
     }
 
-    /** All that this process listens at, by TCP or UDP. */
+    /** All that this process listens at, by TCP or UDP, but for 127.0.0.1. */
     private static Set<Integer> ports() throws IOException {
         Set<String> own = new java.util.HashSet<>();
         for (java.io.File fd : new java.io.File("/proc/self/fd").listFiles()) {
@@ -300,6 +371,7 @@ class IgniteGridTest {
             for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
                 String[] words = line.strip().split("\\s+");
                 if (own.contains("socket:[" + words[9] + "]")
+                        && !words[1].contains("0100007F:")
                         && (table.startsWith("udp") || words[3].equals("0A"))) {
                     ports.add(HexFormat.fromHexDigits(words[1].split(":")[1]));
                 }

@@ -1,9 +1,11 @@
 package io.holdfast.transport.tls;
 
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /** Limits the bytes of one TLS handshake, and charges its CPU time to the peer's address. For one connection. */
@@ -32,9 +34,24 @@ public final class HandshakeCostLimiter {
 
     /** Restricts a JDK server engine to cheap key exchanges. The peer chooses, and others take up to a hundred times as long. */
     public static void keepCheap(SSLEngine engine) {
-        SSLParameters parameters = engine.getSSLParameters();
+        engine.setSSLParameters(cheap(engine.getSSLParameters()));
+    }
+
+    private static SSLParameters cheap(SSLParameters parameters) {
         parameters.setNamedGroups(new String[] {"x25519", "secp256r1"});
-        engine.setSSLParameters(parameters);
+        return parameters;
+    }
+
+    /** Runs a server's handshake on a platform thread, and charges its CPU time. The caller limits its duration. */
+    public static void handshake(SSLSocket socket, ConnectionLimiter.Connection accepted)
+            throws IOException {
+        socket.setSSLParameters(cheap(socket.getSSLParameters()));
+        long began = THREADS.getCurrentThreadCpuTime();
+        try {
+            socket.startHandshake();
+        } finally {
+            accepted.chargeCpu(THREADS.getCurrentThreadCpuTime() - began);
+        }
     }
 
     /**
