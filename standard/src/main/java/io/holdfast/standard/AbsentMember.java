@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A pool member that has stopped answering, as the leader records it in the pool's resource. It is no part of {@link PoolResource},
+ * A pool member that has stopped answering or whose store has failed, as the leader records it in the pool's resource. It is no part of {@link PoolResource},
  * on which all members must agree.
  *
  * @param node the member's id

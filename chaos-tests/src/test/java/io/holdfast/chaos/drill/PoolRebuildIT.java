@@ -109,6 +109,43 @@ class PoolRebuildIT {
         }
     }
 
+    @Test
+    void aMemberWhoseDiskHasFailedIsEvictedWhileItsNodeRuns() throws Exception {
+        try (SmallCluster c = new SmallCluster(58)) {
+            c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
+            c.launch.server("l4");
+            c.says(
+                    0,
+                    "device",
+                    "set",
+                    "backup-media",
+                    "--storages",
+                    "l1,l4",
+                    "--rebuild-after",
+                    "10s");
+            c.says(0, "storage", "pool", "--wait", "300");
+            TreeMutator.writeRandom(c.source.resolve("spread"), 20_000_000, 3);
+            UUID before = c.backup();
+            TreeDigest tree = TreeDigest.of(c.source);
+            c.awaitStatus(s -> s.unprotectedPieces() == 0);
+
+            // Cut first, so that open files lose their data, too.
+            for (Path pack : packs(c, "l4")) {
+                Files.write(pack, new byte[0]);
+            }
+            Files.move(c.launch.store("l4"), c.folder.resolve("dead-disk"));
+            TreeMutator.writeRandom(c.source.resolve("later"), 10_000_000, 4);
+            UUID meanwhile = c.backup();
+
+            awaitNeed(c, "pool-member", "was rebuilt");
+            c.says(0, "storage", "pool", "--wait", "300");
+            assertThat(c.holdfast.pools().getFirst().isSteadyWith(Set.of("l1"))).isTrue();
+            c.processes.kill(List.of("l4", "d1"));
+            c.restoresTo(before, tree, "before");
+            c.restoresTo(meanwhile, TreeDigest.of(c.source), "meanwhile");
+        }
+    }
+
     /** Two backups share a chunk that rots at both sites. */
     private static void brokenBackupsOfALoneStoreAreNamed(SmallCluster c) throws Exception {
         Path file = c.source.resolve("rots");

@@ -47,8 +47,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Gathers the facts for {@link PoolRebuildRules}. Asks nobody while the nodes of all members answer. One instance serves one term
- * of a leader, on one thread.
+ * Gathers the facts for {@link PoolRebuildRules}. While the nodes of all members answer, it only asks from time to time whether their
+ * stores work. One instance serves one term of a leader, on one thread.
  */
 final class AbsentMemberMonitor implements PoolReconciler.Absences {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
@@ -91,16 +91,26 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                         .filter(peer -> !peer.reachable())
                         .map(peer -> peer.node().id())
                         .collect(Collectors.toSet());
-        if (before.isEmpty() && nodes.stream().noneMatch(silent::contains)) {
-            checks.remove(pool.storage());
-            return before;
-        }
-        List<Object> inputs = List.of(device, pool, before, silent, lookup.state().endings());
+        boolean nodesAnswer = before.isEmpty() && nodes.stream().noneMatch(silent::contains);
+        List<Object> inputs =
+                nodesAnswer
+                        ? List.of()
+                        : List.of(device, pool, before, silent, lookup.state().endings());
         LastCheck last = checks.get(pool.storage());
         if (last != null
                 && last.inputs.equals(inputs)
                 && System.nanoTime() - last.nanos < pause(device).toNanos()) {
             return before;
+        }
+        if (nodesAnswer) {
+            checks.put(pool.storage(), new LastCheck(inputs, System.nanoTime(), Map.of()));
+            // A node that has just started gets one pause to open its store.
+            if (last == null
+                    || !last.inputs.equals(inputs)
+                    || named.size() < 2
+                    || storesWork(named)) {
+                return before;
+            }
         }
         Observation seen = observe(lookup, device, pool, named);
         long now = System.nanoTime();
@@ -124,6 +134,16 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                                         node -> node, node -> since.getOrDefault(node, now)));
         checks.put(pool.storage(), new LastCheck(inputs, now, waiting));
         return next;
+    }
+
+    private boolean storesWork(List<PoolMap.Member> named) throws RemoteException {
+        Map<String, Endpoint> members =
+                named.stream()
+                        .collect(Collectors.toMap(PoolMap.Member::node, PoolMap.Member::endpoint));
+        Map<String, StoreStatus> answers =
+                ask(members, members.keySet(), at -> peers.store(at).status());
+        return answers.size() == members.size()
+                && answers.values().stream().noneMatch(StoreStatus::failed);
     }
 
     private static Duration pause(DeviceResource device) {

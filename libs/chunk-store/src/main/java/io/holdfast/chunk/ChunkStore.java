@@ -147,6 +147,11 @@ public interface ChunkStore extends AutoCloseable {
         return PoolMembership.NONE;
     }
 
+    /** Why the store takes no frames: a write has failed since it was opened, or its disk is gone. Empty while it works. */
+    default Optional<String> failure() {
+        return Optional.empty();
+    }
+
     /** What the store holds now. */
     Usage usage();
 

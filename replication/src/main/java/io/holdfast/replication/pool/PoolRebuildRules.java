@@ -1,5 +1,7 @@
 package io.holdfast.replication.pool;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.AbsentMember.State;
 import io.holdfast.standard.PoolMap;
@@ -61,7 +63,14 @@ public final class PoolRebuildRules {
             OtherSite otherSite,
             List<Unreplicated> unreplicated,
             long keptOnlyHere,
-            Set<String> oldNodes) {}
+            Set<String> oldNodes) {
+        /** Counts a member whose store has failed as away, whoever hears it. */
+        public Observation {
+            Set<String> failed = Maps.filterValues(answering, StoreStatus::failed).keySet();
+            heardByMembers = Set.copyOf(Sets.difference(heardByMembers, failed));
+            answering = Map.copyOf(Maps.filterValues(answering, store -> !store.failed()));
+        }
+    }
 
     /**
      * What the pool's device says.

@@ -71,7 +71,8 @@ class PoolRebuildRulesTest {
                 freeFrames,
                 1,
                 16,
-                LogPosition.START);
+                LogPosition.START,
+                false);
     }
 
     private void answers(String node) {
@@ -134,6 +135,18 @@ class PoolRebuildRulesTest {
     private void rebuilt() {
         assertEvictedLeaving("a", "b");
         pool = pool.switched().drained();
+    }
+
+    @Test
+    void aMemberWhoseStoreHasFailedIsEvictedAndStaysOut() {
+        answering.put(
+                "c",
+                new StoreStatus(
+                        new UUID(1, 1), 0, 0, 0, 0, 0, 0, 0, 1, 16, LogPosition.START, true));
+        heard = Set.of("a", "b", "c");
+        rebuilt();
+        twoDays();
+        assertThat(absent).containsExactly(new AbsentMember("c", State.EVICTED, GONE, ""));
     }
 
     @Test

@@ -35,7 +35,8 @@ class PeerSpaceBudgetsTest {
                         freeFrames,
                         1,
                         0,
-                        LogPosition.START));
+                        LogPosition.START,
+                        false));
         if (sender.equals(PeerSpaceBudgets.LOG)) {
             var _ = budgets.isShortOf((long) units * UNIT);
         }

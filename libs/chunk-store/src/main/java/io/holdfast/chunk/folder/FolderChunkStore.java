@@ -354,7 +354,17 @@ public final class FolderChunkStore implements CollectableStore {
 
     @Override
     public Optional<String> failure() {
-        return writer.failure();
+        return writer.failure().or(this::diskFailure);
+    }
+
+    /** A disk that cannot tell its free space looks full, so no write gets far enough to fail. */
+    private Optional<String> diskFailure() {
+        try {
+            var _ = fileStore.getUsableSpace();
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of("its disk cannot be reached: " + e.getMessage());
+        }
     }
 
     @Override

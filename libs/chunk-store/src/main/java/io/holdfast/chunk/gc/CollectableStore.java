@@ -6,7 +6,6 @@ import io.holdfast.chunk.EndedJobPieces;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -48,9 +47,6 @@ public interface CollectableStore extends ChunkStore {
      * the file system once for each pack, and reads none.
      */
     void checkPacks() throws IOException;
-
-    /** Why the store takes no more frames until it is opened again; empty while it does. */
-    Optional<String> failure();
 
     /** What the collector knows now. Goes through all that waits for deletion. */
     GcStatus collected();

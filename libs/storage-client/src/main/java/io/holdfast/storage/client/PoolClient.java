@@ -363,6 +363,7 @@ public final class PoolClient implements StorageTarget {
                 all.stream().anyMatch(one -> one.streams() == 0)
                         ? 0
                         : all.stream().mapToInt(StoreStatus::streams).sum(),
-                LogPosition.START);
+                LogPosition.START,
+                all.stream().allMatch(StoreStatus::failed));
     }
 }

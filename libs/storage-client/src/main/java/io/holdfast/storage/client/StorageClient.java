@@ -446,7 +446,8 @@ public final class StorageClient implements StorageTarget {
                     reply.hasFreeFrames() ? reply.getFreeFrames() : Long.MAX_VALUE,
                     1,
                     reply.getStreams(),
-                    new LogPosition(reply.getEndPack(), reply.getEndOffset()));
+                    new LogPosition(reply.getEndPack(), reply.getEndOffset()),
+                    reply.getFailed());
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);
         }

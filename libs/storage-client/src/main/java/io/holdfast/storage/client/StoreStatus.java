@@ -17,6 +17,7 @@ import java.util.UUID;
  * @param members of a pool that have answered; 1 for a single store
  * @param streams backups that it takes at once; 0 where an older program does not tell
  * @param end of the durable log
+ * @param failed whether it takes no frames because a write or its disk has failed; of a pool, whether all members have
  */
 public record StoreStatus(
         UUID incarnation,
@@ -29,4 +30,5 @@ public record StoreStatus(
         long freeFrames,
         int members,
         int streams,
-        LogPosition end) {}
+        LogPosition end,
+        boolean failed) {}

@@ -40,7 +40,7 @@ public final class PoolHealthChecks {
                                         ",",
                                         "holdfast device set " + f.device().name() + " --storages ",
                                         ""));
-        String away = "has been away since " + member.since() + ". Its share ";
+        String away = "has been away or unable to write since " + member.since() + ". Its share ";
         String rejoin =
                 "stop it, move the contents of its data/store away, and start it; it then prints the command for a new store";
         return switch (member.state()) {

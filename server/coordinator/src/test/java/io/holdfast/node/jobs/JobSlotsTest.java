@@ -135,6 +135,7 @@ class JobSlotsTest {
                         0,
                         members,
                         streams,
-                        LogPosition.START));
+                        LogPosition.START,
+                        false));
     }
 }

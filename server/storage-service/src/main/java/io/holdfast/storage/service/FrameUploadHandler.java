@@ -18,6 +18,7 @@ import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -239,9 +240,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     }
 
     /** A client takes space from its budget; the other site's storage may take all but what the node itself needs. */
-    private void takeSpace(int frames, long bytes) throws StoreException.Full {
+    private void takeSpace(int frames, long bytes) throws IOException {
         if (!agent) {
             if (store.usage().roomBytes() < bytes) {
+                requireWorkingStore();
                 throw new StoreException.Full(
                         "No space left on the storage's disk except its node's reserve; see: holdfast status");
             }
@@ -251,8 +253,17 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         try {
             budget.acquire(Kind.STORED_BYTES, bytes);
         } catch (StatusRuntimeException full) {
+            requireWorkingStore();
             sessions.budgets.backupRefused(store.usage().freeBytes());
             throw full;
+        }
+    }
+
+    /** A failed store must not be reported as full: a pool's backup goes on without a failed member, but ends at a full one. */
+    private void requireWorkingStore() throws IOException {
+        Optional<String> failure = store.failure();
+        if (failure.isPresent()) {
+            throw new IOException("The store accepts no data: " + failure.get());
         }
     }
 

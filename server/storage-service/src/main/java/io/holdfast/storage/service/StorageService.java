@@ -480,6 +480,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                                 .setDiskBytes(usage.diskBytes())
                                 .setRoomBytes(usage.roomBytes())
                                 .setStreams(budgets.limits.streams())
+                                .setFailed(store.failure().isPresent())
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();
