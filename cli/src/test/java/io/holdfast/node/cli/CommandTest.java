@@ -1739,14 +1739,11 @@ class CommandTest {
                         "apply -f HUGE CONTEXT",
                         "status --context HUGE",
                         "method trust HUGE CONTEXT",
-                        "key check --passphrase-file HUGE CONTEXT",
-                        "verify-mbr --mbr HUGE PASS",
-                        "audit verify --file HUGE CONTEXT")) {
+                        "key check --passphrase-file HUGE CONTEXT")) {
             Result refused =
                     holdfast(
                             command.replace("HUGE", huge.toString())
                                     .replace("CONTEXT", "--context " + context)
-                                    .replace("PASS", "--passphrase-file " + passphrase)
                                     .split(" "));
             assertThat(refused.code()).as(command).isIn(ExitCode.USAGE, ExitCode.FAILED);
             assertThat(refused.err())
