@@ -2,6 +2,8 @@ package io.holdfast.standard;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -22,7 +24,22 @@ public final class WalSource {
     /** The optional field of a piece that holds its {@link Coverage}. */
     public static final String COVERS = "covers";
 
+    /** Begins the name of the note that marks a base backup's end. Shipped WAL that passes through that end has the same note. */
+    public static final String BACKUP_END = "backup-end-";
+
+    /** Orders the pieces of one job, which share their backup time: each has all WAL of those before it. */
+    public static final Comparator<CatalogRecord> BY_EXTENT =
+            Comparator.comparingLong(CatalogRecord::sizeBytes)
+                    .thenComparing(piece -> coveredUntil(piece.optional()));
+
     private WalSource() {}
+
+    /** The last moment that a piece with these optional fields restores; 1970 for any other piece. */
+    public static Instant coveredUntil(Map<String, String> fields) {
+        return Coverage.parse(fields.getOrDefault(COVERS, ""))
+                .map(Coverage::until)
+                .orElse(Instant.EPOCH);
+    }
 
     /** The moments that a piece can restore, in whole seconds by the database's clock. */
     public record Coverage(Instant from, Instant until) {

@@ -9,6 +9,7 @@ import java.util.UUID;
 /** A real PostgreSQL server of a chosen version, which the client's agent knows by its name. */
 final class PgTestServer implements AutoCloseable {
     static final String OLDEST = "9.5";
+    static final String OLDEST_SHIPPING = "13";
     static final String DEBIAN = "15";
     static final String NEWEST = "18";
 
@@ -119,6 +120,13 @@ final class PgTestServer implements AutoCloseable {
         Path folder = client.dir.resolve(name + "." + tablespace);
         client.sh("install -d -o postgres " + folder);
         sql("postgres", "CREATE TABLESPACE " + tablespace + " LOCATION '" + folder + "'");
+    }
+
+    /** Stops the server, runs a script in which {@code DATA} stands for its folder, and starts it again. */
+    void restart(String mode, String script) throws IOException {
+        run("pg_ctl stop -ws -m " + mode + " -D " + name);
+        client.sh(script.replace("DATA", name));
+        var _ = start(client, version, name);
     }
 
     @Override

@@ -2,114 +2,22 @@ package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.ClientMachine.complete;
 import static io.holdfast.agent.database.ClientMachine.failed;
+import static io.holdfast.agent.database.PgTestServer.NEWEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Iterators;
-import com.google.protobuf.ByteString;
 import io.holdfast.agent.database.ClientMachine.Backup;
-import io.holdfast.agent.proto.v1.CancelRequest;
-import io.holdfast.agent.proto.v1.JobEvent;
-import io.holdfast.agent.proto.v1.JobOrder;
-import io.holdfast.agent.service.AgentFixture;
-import io.holdfast.standard.Uuid7;
-import io.holdfast.transport.auth.JobTickets;
-import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Iterator;
-import java.util.Random;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shipped WAL at the agent, with the newest PostgreSQL and with a frozen sample. */
-class PgWalIT extends DatabaseServers {
-    private static PgTestServer server(String limit) throws IOException {
-        PgTestServer server = PgTestServer.create(client, PgTestServer.NEWEST, "--wal-segsize=1");
-        server.sql(
-                "postgres",
-                """
-                ALTER SYSTEM SET max_slot_wal_keep_size = '%s'; ALTER SYSTEM SET min_wal_size = '2MB'; SELECT pg_reload_conf();
-                CREATE ROLE copier LOGIN REPLICATION IN ROLE pg_read_all_stats; CREATE TABLE t (n int)\
-                """
-                        .formatted(limit));
-        server.configure("user = copier\nscratch = $PWD");
-        return server;
-    }
-
-    private static Backup base(PgTestServer server) {
-        JobOrder.Builder order = client.order("pgbase://" + server.name);
-        order.getBackupBuilder().setShipWal(true);
-        return new Backup(order.build(), client.fixture.run(order.build())).complete();
-    }
-
-    /** A job that is stopped after its first checkpoint. */
-    private static Backup wal(PgTestServer server, Backup... earlier) {
-        return wal(
-                server,
-                order -> {
-                    var _ =
-                            client.fixture
-                                    .agent()
-                                    .cancel(
-                                            CancelRequest.newBuilder()
-                                                    .setContext(order.getContext())
-                                                    .setJob(order.getJob())
-                                                    .build());
-                },
-                earlier);
-    }
-
-    private static Backup wal(
-            PgTestServer server, Consumer<JobOrder> atCheckpoint, Backup... earlier) {
-        AtomicBoolean first = new AtomicBoolean(true);
-        JobOrder.Builder order = client.order("pgwal://" + server.name);
-        ByteString pieces =
-                ByteString.copyFrom(
-                        Stream.of(earlier).map(one -> one.outcome().getPieceHeader()).toList());
-        order.getBackupBuilder()
-                .setPiece(WireCodec.bytes(Uuid7.of(Instant.now().toEpochMilli(), new Random())))
-                .setLevel("log")
-                .setBefore(pieces)
-                .getFieldsBuilder()
-                .setType("pgwal/log");
-        order.setTicket(
-                JobTickets.sign(
-                        JobTickets.read(client.fixture.ticket(order, client.fixture.storageTls))
-                                .toBuilder()
-                                .setPieces(pieces)
-                                .build(),
-                        client.fixture.nodeTls));
-        Iterator<JobEvent> events =
-                Iterators.transform(
-                        client.fixture.agent().run(order.build()),
-                        event -> {
-                            if (!event.getProgress().getCheckpoint().isEmpty()
-                                    && first.getAndSet(false)) {
-                                atCheckpoint.accept(order.build());
-                            }
-                            return event;
-                        });
-        return new Backup(order.build(), AgentFixture.collect(events));
-    }
-
-    private static void insert(PgTestServer server, int rows) throws IOException {
-        server.sql("postgres", "INSERT INTO t SELECT generate_series(1, " + rows + ")");
-    }
-
-    private static String rows(Backup backup, String version, String copy, String parameters)
-            throws IOException {
-        complete(client.restore(backup, "pgbase://" + client.dir + "/" + copy + parameters));
-        try (var restored = PgTestServer.start(client, version, copy)) {
-            return restored.sql("postgres", "SELECT count(*) FROM t");
-        }
-    }
-
+class PgWalIT extends WalServers {
     @Test
     void eachJobGoesOnWhereTheLastHasEndedAndFromTheNewestBase() throws Exception {
         try (var server = server("1GB")) {
@@ -151,8 +59,9 @@ class PgWalIT extends DatabaseServers {
             insert(server, 600_000);
             server.sql("postgres", "CHECKPOINT; SELECT pg_switch_wal(); CHECKPOINT");
 
-            assertThat(failed(wal(server, first, base).run()))
-                    .contains("there is a gap", "Back up this client");
+            Backup gap = wal(server, first, base);
+            assertThat(failed(gap.run())).contains("there is a gap", "new base backup");
+            assertThat(needsBase(gap)).isTrue();
 
             Backup newBase = base(server);
             insert(server, 1);
@@ -181,7 +90,7 @@ class PgWalIT extends DatabaseServers {
                                     insert(server, 30_000);
                                     server.sql(
                                             "postgres",
-                                            "DO $$ DECLARE goal pg_lsn = pg_current_wal_flush_lsn(); BEGIN WHILE (SELECT max(flush_lsn) FROM pg_stat_replication) < goal LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.05); END LOOP; END $$");
+                                            "DO $$ DECLARE goal pg_lsn = pg_current_wal_flush_lsn(); BEGIN WHILE (SELECT max(write_lsn) FROM pg_stat_replication) < goal LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.05); END LOOP; END $$");
                                     server.run("pg_ctl stop -ws -m " + mode + " -D " + server.name);
                                 } catch (IOException e) {
                                     throw new UncheckedIOException(e);
@@ -197,22 +106,164 @@ class PgWalIT extends DatabaseServers {
         }
     }
 
-    /** The sample has the files of such a backup, made with Debian's PostgreSQL 15: one row in the base, and two in the WAL of two jobs. */
     @Test
-    void theFrozenSampleRestores() throws Exception {
+    void aServerThatIsPutBackAndDoesTheSameWorkAgainNeedsANewBase() throws Exception {
+        try (var server = server("1GB")) {
+            Backup base = base(server);
+            String work = "INSERT INTO t VALUES (%d); SELECT pg_switch_wal()";
+            server.restart("fast", "cp -a DATA DATA.copy");
+            server.sql("postgres", work.formatted(1));
+            Backup abandoned = wal(server, base).complete();
+            server.restart("fast", "rm -r DATA; mv DATA.copy DATA");
+            assertThat(needsBase(wal(server, abandoned, base))).as("behind").isTrue();
+            server.sql("postgres", work.formatted(2));
+            insert(server, 1);
+            assertThat(needsBase(wal(server, abandoned, base))).as("ahead").isTrue();
+
+            complete(
+                    client.restore(
+                            wal(server, base(server), abandoned).complete(),
+                            target(server, "again")));
+            assertThat(ask(NEWEST, "again", "postgres", "TABLE t")).isEqualTo("2\n1");
+        }
+    }
+
+    @Test
+    void anotherServerIsNotBackedUpUnasked() throws Exception {
+        try (var server = server("1GB");
+                var other = server("1GB")) {
+            Backup base = base(server);
+            client.sh(
+                    "cd agent/databases; cp postgres@%s.conf postgres@%s.conf"
+                            .formatted(other.name, server.name));
+
+            Backup job = wal(server, base);
+
+            assertThat(failed(job.run())).contains("initialised anew");
+            assertThat(needsBase(job)).isFalse();
+        }
+    }
+
+    @Test
+    void theReceiverIsNoSynchronousStandbyAndADroppedSlotComesBack() throws Exception {
+        try (var server = server("1GB")) {
+            Backup base = base(server);
+            server.sql(
+                    "postgres",
+                    "ALTER SYSTEM SET synchronous_standby_names = '*'; SELECT pg_reload_conf()");
+            List<String> states = new ArrayList<>();
+            Backup job =
+                    wal(
+                            server,
+                            order -> {
+                                try {
+                                    states.add(
+                                            server.sql(
+                                                    "postgres",
+                                                    "SELECT sync_state FROM pg_stat_replication"));
+                                    server.sql(
+                                            "postgres",
+                                            """
+                                            SELECT pg_advisory_xact_lock(hashtext(slot_name)), pg_drop_replication_slot(slot_name) FROM pg_replication_slots;
+                                            SET statement_timeout = '60s';
+                                            DO $$ BEGIN WHILE NOT EXISTS (TABLE pg_replication_slots) LOOP PERFORM pg_sleep(0.1); END LOOP; END $$\
+                                            """);
+                                } catch (IOException e) {
+                                    throw new UncheckedIOException(e);
+                                } finally {
+                                    cancel(order);
+                                }
+                            },
+                            base);
+
+            assertThat(states).containsExactly("async");
+            assertThat(job.run().log.toString()).contains("was dropped", "ignore_slots");
+        }
+    }
+
+    @Test
+    void aBaseBackupOutlastsTheLimitOfSlots() throws Exception {
+        try (var server = server("8MB")) {
+            // The copy stands still after its first block, while the server writes and removes 20
+            // segments.
+            String psql = PgTestServer.programs(NEWEST) + "/psql -XqAt -U postgres";
+            client.sh(
+                    "mkdir slow; ln -s "
+                            + PgTestServer.programs(NEWEST)
+                            + "/* slow; rm slow/pg_basebackup");
+            client.program(
+                    "slow/pg_basebackup",
+                    """
+                    [ "$1" != --version ] || exec REAL "$1"
+                    REAL "$@" | {
+                      dd bs=1k count=1 status=none iflag=fullblock
+                      for n in $(seq 20); do
+                        PSQL -c 'INSERT INTO t VALUES (1)' -c 'SELECT pg_switch_wal()' >/dev/null
+                        until [ "$(PSQL -c "SELECT count(*) FROM pg_stat_replication WHERE state <> 'backup' AND sent_lsn < pg_current_wal_flush_lsn()")" = 0 ]; do sleep 0.05; done
+                      done
+                      PSQL -c CHECKPOINT
+                      cat
+                    }\
+                    """
+                            .replace("REAL", PgTestServer.programs(NEWEST) + "/pg_basebackup")
+                            .replace("PSQL", psql));
+            client.sh(
+                    "sed -i \"s,^programs.*,programs = $PWD/slow,\" agent/databases/postgres@"
+                            + server.name
+                            + ".conf");
+            Backup base = base(server);
+            server.configure("");
+            insert(server, 1);
+
+            assertThat(rows(base, NEWEST, "long1", "?server:" + server.name)).isEqualTo("20");
+            assertThat(
+                            rows(
+                                    wal(server, base).complete(),
+                                    NEWEST,
+                                    "long2",
+                                    "?server:" + server.name))
+                    .isEqualTo("21");
+            complete(client.restore(base, client.dir + "/long3"));
+            assertThat(client.sh("tar -tf long3/base.tar | grep -c 'pg_wal/0'"))
+                    .asInt()
+                    .isGreaterThan(20);
+        }
+    }
+
+    @Test
+    void aFailingArchiverHoldsUpNoBaseBackup() throws Exception {
+        try (var server = server("1GB")) {
+            server.restart("fast", "echo 'archive_command = false' >> DATA/postgresql.conf");
+            server.sql(
+                    "postgres",
+                    "INSERT INTO t VALUES (1); SELECT pg_switch_wal(); DO $$ BEGIN WHILE (SELECT failed_count = 0 FROM pg_stat_archiver) LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.05); END LOOP; END $$");
+            Backup base = base(server);
+            insert(server, 1);
+
+            assertThat(
+                            rows(
+                                    wal(server, base).complete(),
+                                    NEWEST,
+                                    "unarchived",
+                                    "?server:" + server.name))
+                    .isEqualTo("2");
+        }
+    }
+
+    /** A sample has the files of such a backup, made with Debian's PostgreSQL 15: one row in the base, and two in the WAL of two jobs. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0.3", "0.4"})
+    void theFrozenSampleRestores(String release) throws Exception {
         Path sample =
                 Path.of(
                         System.getProperty("holdfast.sources"),
-                        "ops/frozen/samples/pgwal-0.3.tar.zst");
-        client.sh("mkdir frozen; tar -C frozen -xf " + sample);
-        JobOrder order = client.fixture.backupOrder(client.dir.resolve("frozen"), "full").build();
+                        "ops/frozen/samples/pgwal-" + release + ".tar.zst");
+        client.sh("mkdir %1$s; tar -C %1$s -xf %2$s".formatted(release, sample));
+        Backup frozen = ofFiles(release);
 
-        assertThat(
-                        rows(
-                                new Backup(order, client.fixture.run(order)).complete(),
-                                PgTestServer.DEBIAN,
-                                "thawed",
-                                ""))
-                .isEqualTo("3");
+        complete(
+                client.restore(
+                        frozen, "pgbase://" + client.dir + "/dry", order -> order.setDryRun(true)));
+        assertThat(rows(frozen, PgTestServer.DEBIAN, "thawed" + release, "")).isEqualTo("3");
     }
 }

@@ -115,6 +115,11 @@ public final class JobMonitor {
         checkpoint = checkpoint.toBuilder().setCoveredSecond(moment.getEpochSecond()).build();
     }
 
+    /** Reports that a job which ships WAL cannot go on without a new base backup. */
+    public void requestBaseBackup() {
+        checkpoint = checkpoint.toBuilder().setNeedsBaseBackup(true).build();
+    }
+
     /** Whether it was asked to stop. */
     public boolean isCancelled() {
         return cancelled;

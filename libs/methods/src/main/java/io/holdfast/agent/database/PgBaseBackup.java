@@ -51,21 +51,28 @@ final class PgBaseBackup {
                                 monitor,
                                 COMMIT
                                         + "SELECT system_identifier || ',' || pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()");
-        Optional<String> walStart =
+        Optional<PgWalSlot> slot =
                 dump.shipsWal() ? prepareShipping(postgres, dump) : Optional.empty();
         List<String> tablespaces = tablespaceStreams(postgres, monitor);
-        copy(postgres, tablespaces, dump);
-        // Replaying CREATE TABLESPACE would write into the original's folder.
+        if (slot.isPresent()) {
+            try (PgBaseWalStream wal = new PgBaseWalStream(postgres, slot.get(), dump)) {
+                wal.maintain();
+                copy(postgres, tablespaces, Optional.of(wal), dump);
+            }
+        } else {
+            copyUnderTemporarySlot(postgres, tablespaces, dump);
+        }
+        // The list decides which archives are stored.
         if (!tablespaces.equals(tablespaceStreams(postgres, monitor))) {
             throw new JobFailed(
                     "A tablespace was created or dropped during the backup. Run it again");
         }
         dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
         PgExternalConfigFiles.add(postgres, dump);
+        PgDatabaseCheck.note(postgres, dump);
         PitrLogs.Clock clock =
                 () -> postgres.sql(monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))");
-        if (walStart.isPresent()) {
-            dump.note(PgWalRange.NOTE, walStart.get());
+        if (slot.isPresent()) {
             PitrLogs.noteEnd(dump, clock);
         }
         if (archive.isPresent()) {
@@ -85,13 +92,13 @@ final class PgBaseBackup {
         }
     }
 
-    /** Has the server keep its WAL from now on. @return where that begins; empty, with a warning, if it cannot */
-    private static Optional<String> prepareShipping(PgClientRunner postgres, DumpWriter dump)
+    /** Has the server keep its WAL from now on. @return empty, with a warning, if it cannot */
+    private static Optional<PgWalSlot> prepareShipping(PgClientRunner postgres, DumpWriter dump)
             throws IOException {
         try {
-            PgWalSlot.check(postgres, dump.client(), dump.monitor())
-                    .create(postgres, dump.monitor());
-            return Optional.of(postgres.sql(dump.monitor(), PgWalRange.NOW));
+            PgWalSlot slot = PgWalSlot.check(postgres, dump.client(), dump.monitor());
+            slot.create(postgres, dump.monitor());
+            return Optional.of(slot);
         } catch (JobFailed e) {
             dump.monitor().warn("No WAL is shipped after this base backup. " + e.getMessage());
             return Optional.empty();
@@ -128,19 +135,47 @@ final class PgBaseBackup {
                 .toList();
     }
 
-    private static void copy(PgClientRunner postgres, List<String> tablespaces, DumpWriter dump)
+    private static void copy(
+            PgClientRunner postgres,
+            List<String> tablespaces,
+            Optional<PgBaseWalStream> wal,
+            DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         ExternalProgram tool = postgres.programs("pg_basebackup").getFirst();
         ExternalProgram backup =
                 postgres.connecting(tool, postgres.maintenance())
-                        .and("--format=tar", "-Xfetch", "--checkpoint=fast")
+                        .with("PGOPTIONS", "-c client_min_messages=warning")
+                        .and("--format=tar", "--checkpoint=fast")
+                        .and(
+                                wal.filter(PgBaseWalStream::suppliesWal).isPresent()
+                                        ? "-Xnone"
+                                        : "-Xfetch")
                         .and(
                                 PgVersion.of(tool, monitor).atLeast(13)
                                         ? List.of("--no-manifest", "--no-sync")
                                         : List.of());
-        // The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then.
-        try (RunningProgram slot = postgres.psql(postgres.maintenance()).start(monitor)) {
+        if (tablespaces.isEmpty()) {
+            addDataFolder(BASE, backup.and("--pgdata=-"), wal, dump);
+        } else {
+            copyThroughDisk(postgres, backup, tablespaces, wal, dump);
+        }
+    }
+
+    private static void addDataFolder(
+            String name, ExternalProgram archive, Optional<PgBaseWalStream> wal, DumpWriter dump)
+            throws IOException {
+        if (wal.isPresent()) {
+            wal.get().add(name, archive);
+        } else {
+            dump.add(name, archive);
+        }
+    }
+
+    /** The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then. */
+    private static void copyUnderTemporarySlot(
+            PgClientRunner postgres, List<String> tablespaces, DumpWriter dump) throws IOException {
+        try (RunningProgram slot = postgres.psql(postgres.maintenance()).start(dump.monitor())) {
             if (postgres.version().atLeast(10)) {
                 slot.tell(
                         "SELECT 1 FROM pg_create_physical_replication_slot('holdfast_"
@@ -148,11 +183,7 @@ final class PgBaseBackup {
                                 + "', true, true);\n");
                 var _ = slot.line();
             }
-            if (tablespaces.isEmpty()) {
-                dump.add(BASE, backup.and("--pgdata=-"));
-            } else {
-                copyThroughDisk(postgres, backup, tablespaces, dump);
-            }
+            copy(postgres, tablespaces, Optional.empty(), dump);
             slot.finish();
         }
     }
@@ -162,6 +193,7 @@ final class PgBaseBackup {
             PgClientRunner postgres,
             ExternalProgram backup,
             List<String> tablespaces,
+            Optional<PgBaseWalStream> wal,
             DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
@@ -172,11 +204,14 @@ final class PgBaseBackup {
             monitor.say("tablespaces", "the server is copied to " + folder.path() + " first");
             while (copying.isAlive()) {
                 folder.requireSpace();
+                if (wal.isPresent()) {
+                    wal.get().maintain();
+                }
                 PitrLogs.pause(POLL, monitor);
             }
             copying.finish();
             ExternalProgram cat = postgres.programs("cat").getLast().in(folder.path());
-            dump.add(BASE_WITH_TABLESPACES, cat.and(BASE));
+            addDataFolder(BASE_WITH_TABLESPACES, cat.and(BASE), wal, dump);
             for (String tablespace : tablespaces) {
                 dump.add(tablespace, cat.and(tablespace));
             }

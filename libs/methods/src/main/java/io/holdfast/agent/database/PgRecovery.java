@@ -8,45 +8,46 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** Lets a private server replay the WAL of a restored data folder, and stops it again. */
+/** Lets a private server replay the WAL of a restored data folder, stops it, and checks the result. */
 final class PgRecovery {
     private static final Duration POLL = Duration.ofMillis(200);
+    private static final int DEFAULT_MIN_WAL_MEGABYTES = 80;
+    private static final int DEFAULT_MAX_WAL_MEGABYTES = 1024;
 
-    /** The private server talks to nobody, whatever the folder's own settings say. */
+    /** The control file does not say how many replication origins a server has, and with too few it does not start. */
+    private static final int MAX_ORIGINS = 2_000;
+
+    /** The private server talks to nobody, and starts no work of its own. */
     private static final List<String> PRIVATE =
             List.of(
                     "config_file=/dev/null",
+                    "ident_file=/dev/null",
                     "listen_addresses=",
                     "port=5432",
-                    "ssl=off",
                     "hot_standby=off",
-                    "archive_mode=off",
-                    "logging_collector=off",
-                    "lc_messages=C",
-                    "max_prepared_transactions=1000");
+                    "autovacuum=off",
+                    "lc_messages=C");
 
-    private static final Pattern CHECKPOINT =
-            Pattern.compile("Latest checkpoint location: +([0-9A-F]{1,8})/([0-9A-F]{1,8})");
+    /** A line of a timeline's history file: the parent timeline, and the position at which it was left. */
+    private static final Pattern BRANCH =
+            Pattern.compile("(?m)^\\d+\\t(" + PgWalRange.LSN + ")\\t");
 
-    private final DatabaseConnectionConfig server;
-    private final Path folder;
+    private final PgDataFolder folder;
     private final PgVersion version;
     private final JobMonitor monitor;
-    private volatile boolean endedBeforeTarget;
+    private final ExternalProgram postgres;
 
-    PgRecovery(
-            DatabaseConnectionConfig server, Path folder, PgVersion version, JobMonitor monitor) {
-        this.server = server;
+    PgRecovery(PgDataFolder folder, PgVersion version) throws IOException {
         this.folder = folder;
         this.version = version;
-        this.monitor = monitor;
+        this.monitor = folder.monitor();
+        this.postgres = serverProgram(folder.server(), version, monitor);
     }
 
     /** The server program. Only the major version that wrote a data folder can open it. */
@@ -69,117 +70,156 @@ final class PgRecovery {
                         .formatted(version, server.file(), found));
     }
 
+    /** The settings beyond the defaults that any server of such a folder needs, as {@code name=value}. */
+    static List<String> requiredSettings(PgServerLimits limits, long segmentBytes) {
+        List<String> settings = new ArrayList<>(limits.settings());
+        long twoSegments = 2 * segmentBytes >> 20;
+        if (twoSegments > DEFAULT_MIN_WAL_MEGABYTES) {
+            settings.add("min_wal_size=" + twoSegments + "MB");
+        }
+        if (twoSegments > DEFAULT_MAX_WAL_MEGABYTES) {
+            settings.add("max_wal_size=" + twoSegments + "MB");
+        }
+        return settings;
+    }
+
     /**
-     * Recovers up to a moment, or else to the end of the folder's WAL.
+     * Recovers the folder.
      *
-     * @param shipped the folder's WAL, if it was shipped: that need not have a commit after the moment
+     * @param target the last record to replay; empty for all WAL of a base backup
+     * @param preload the library of an extension that the replay needs
+     * @return a sentence for each database that does not open
      */
-    void run(Optional<Instant> until, Optional<PgWalRange> shipped, RestoreUndoLog restore)
+    List<String> run(
+            Optional<PgWalRecord> target,
+            List<String> required,
+            Optional<String> preload,
+            RestoreUndoLog undo)
             throws IOException {
-        try {
-            replay(until, restore);
-            if (until.isPresent()) {
-                return;
-            }
-        } catch (JobFailed e) {
-            if (shipped.isEmpty() || !endedBeforeTarget) {
-                throw e;
-            }
-            monitor.say("wal", "nothing was committed after that moment, so all of the WAL counts");
-            replay(Optional.empty(), restore);
-        }
-        if (shipped.isPresent()) {
-            requireReplayed(shipped.get());
-        }
-    }
-
-    /** A server takes a record that it cannot read for the end of the WAL. Only the last record may be incomplete. */
-    private void requireReplayed(PgWalRange wal) throws IOException {
-        String control =
-                PgProgramLocator.best(server, "pg_controldata", version)
-                        .and("-D", folder.toString())
-                        .text(monitor, "");
-        Matcher end = CHECKPOINT.matcher(control);
-        long position =
-                end.find()
-                        ? Long.parseLong(end.group(1), 16) << 32 | Long.parseLong(end.group(2), 16)
-                        : 0;
-        if (position + wal.segmentBytes() < wal.to()) {
-            monitor.warn(
-                    "The server has stopped replaying %d MB before the end of the stored WAL, so its last transactions may be missing; the lines above say why"
-                            .formatted((wal.to() - position) >> 20));
-        }
-    }
-
-    private void replay(Optional<Instant> until, RestoreUndoLog restore) throws IOException {
-        String sockets = PgBaseBackupMethod.run(server, monitor, "mktemp", "--directory");
-        restore.atEnd(
-                "Folder " + sockets,
-                lasting -> PgBaseBackupMethod.run(server, lasting, "rm", "--recursive", sockets));
         List<String> settings = new ArrayList<>(PRIVATE);
-        settings.addAll(
-                List.of(
-                        "data_directory=" + folder,
-                        "hba_file=" + folder.resolve("pg_hba.conf"),
-                        "ident_file=" + folder.resolve("pg_ident.conf"),
-                        "unix_socket_directories=" + sockets));
+        settings.addAll(required);
+        settings.add("data_directory=" + folder.path());
+        settings.add(
+                (version.atLeast(18) ? "max_active_replication_origins=" : "max_replication_slots=")
+                        + MAX_ORIGINS);
         if (version.atLeast(10)) {
-            settings.add("max_logical_replication_workers=0");
+            settings.addAll(List.of("max_worker_processes=0", "max_logical_replication_workers=0"));
         }
         if (version.atLeast(15)) {
             settings.add("log_startup_progress_interval=0"); // only its first lines are read
         }
-        // Without a moment, all WAL is replayed: a standby's may end before any recovery target.
-        List<String> target =
-                new ArrayList<>(
-                        List.of(
-                                "restore_command=false",
-                                "recovery_target_inclusive=off",
-                                "recovery_target_action=promote"));
-        until.ifPresent(
-                time -> target.add("recovery_target_time=" + time.toString().replace("Z", "+00")));
+        preload.ifPresent(library -> settings.add("shared_preload_libraries=" + library));
+
+        // A server always reads this file. It may hold recovery targets, commands and paths.
+        Path automatic = folder.path().resolve("postgresql.auto.conf");
+        boolean hasAutomatic = Files.exists(automatic);
+        if (hasAutomatic) {
+            folder.run("mv", automatic, automatic + ".holdfast");
+        }
+        replay(target, settings, undo);
+        long timeline = folder.control(version).number("Latest checkpoint's TimeLineID");
+        if (target.isPresent()) {
+            requireReached(target.get(), timeline);
+        }
+        // The copy would archive its truncated segments over those of the original.
+        folder.run(
+                "find",
+                folder.wal(),
+                "-type",
+                "f",
+                "-name",
+                "[0-9A-F]".repeat(24) + "*",
+                "!",
+                "-name",
+                "%08X*".formatted(timeline),
+                "-delete");
+
+        monitor.phase("open databases");
+        List<String> single = new ArrayList<>(List.of(postgres.file().toString(), "--single"));
+        settings.addAll(
+                List.of(
+                        "fsync=off",
+                        "exit_on_error=on",
+                        "log_min_messages=fatal",
+                        "log_line_prefix=",
+                        "search_path=pg_catalog"));
+        single.addAll(arguments(settings));
+        List<String> failures = new PgDatabaseCheck(folder, single).failures();
+        if (hasAutomatic) {
+            folder.run("mv", automatic + ".holdfast", automatic);
+        }
+        return failures;
+    }
+
+    private List<String> arguments(List<String> settings) {
+        return Stream.concat(
+                        Stream.of("-D", folder.path().toString()),
+                        settings.stream().map(setting -> "--" + setting))
+                .toList();
+    }
+
+    /** The history of the new timeline says where the replay has ended. */
+    private void requireReached(PgWalRecord target, long timeline) throws IOException {
+        long reached =
+                BRANCH.matcher(
+                                folder.run(
+                                        "cat",
+                                        folder.wal().resolve(PgWalRange.historyFile(timeline))))
+                        .results()
+                        .map(branch -> PgWalRange.parseLsn(branch.group(1)))
+                        .reduce(0L, (_, later) -> later);
+        if (reached != target.end()) {
+            throw new JobFailed(
+                    "The server has replayed the WAL up to %s instead of %s; nothing was restored. The job's log says why"
+                            .formatted(PgWalRange.lsn(reached), PgWalRange.lsn(target.end())));
+        }
+    }
+
+    private void replay(Optional<PgWalRecord> target, List<String> common, RestoreUndoLog undo)
+            throws IOException {
+        // Not in the data folder, whose path may be too long for a socket.
+        String sockets = folder.run("mktemp", "--directory");
+        undo.atEnd(
+                "Folder " + sockets,
+                lasting -> folder.with(lasting).run("rm", "--recursive", sockets));
+        Path access = Path.of(sockets, "pg_hba.conf");
+        folder.write(access, "local all all peer\n");
+        List<String> settings = new ArrayList<>(common);
+        settings.addAll(List.of("hba_file=" + access, "unix_socket_directories=" + sockets));
+        List<String> recovery =
+                new ArrayList<>(List.of("restore_command=false", "recovery_target_action=promote"));
+        target.ifPresent(
+                record -> recovery.add("recovery_target_lsn=" + PgWalRange.lsn(record.start())));
         // The server removes this file when it has recovered. Before 12, it holds the target.
-        Path signal = folder.resolve(version.atLeast(12) ? "recovery.signal" : "recovery.conf");
+        Path signal =
+                folder.path().resolve(version.atLeast(12) ? "recovery.signal" : "recovery.conf");
         StringBuilder content = new StringBuilder();
         if (version.atLeast(12)) {
-            settings.addAll(target);
+            settings.addAll(recovery);
             settings.add("recovery_target_timeline=current");
         } else {
-            target.forEach(setting -> content.append(setting.replace("=", "='")).append("'\n"));
+            recovery.forEach(setting -> content.append(setting.replace("=", "='")).append("'\n"));
         }
-        PgBaseBackupMethod.writer(server, signal).text(monitor, content.toString());
-        PgBaseBackupMethod.run(
-                server, monitor, "rm", "--force", folder.resolve("standby.signal").toString());
-        JobMonitor listening =
-                new JobMonitor((_, who, line) -> {
-                    if (line.contains("recovery ended before configured recovery target")) {
-                        endedBeforeTarget = true;
-                    }
-                    monitor.say(who, line);
-                });
-        listening.allowSilence(monitor.silence());
-        try (RunningProgram postgres =
-                serverProgram(server, version, monitor)
-                        .and("-D", folder.toString())
-                        .and(settings.stream().map(setting -> "--" + setting).toList())
-                        .start(listening)) {
+        folder.write(signal, content.toString());
+        folder.run("rm", "--force", folder.path().resolve("standby.signal"));
+        try (RunningProgram running = postgres.and(arguments(settings)).start(monitor)) {
             while (Files.exists(signal) || !accepts(sockets)) {
-                if (!postgres.isAlive()) {
-                    postgres.finish();
+                if (!running.isAlive()) {
+                    running.finish();
                     throw new JobFailed(
                             "The server has stopped before it had recovered; the job's log says why");
                 }
                 PitrLogs.pause(POLL, monitor);
             }
-            PgProgramLocator.best(server, "pg_ctl", version)
-                    .and("stop", "--mode=fast", "-W", "-D", folder.toString())
+            PgProgramLocator.best(folder.server(), "pg_ctl", version)
+                    .and("stop", "--mode=fast", "-W", "-D", folder.path().toString())
                     .text(monitor, "");
-            postgres.finish();
+            running.finish();
         }
     }
 
     private boolean accepts(String sockets) throws IOException {
-        ExternalProgram probe = PgProgramLocator.best(server, "pg_isready", version);
+        ExternalProgram probe = PgProgramLocator.best(folder.server(), "pg_isready", version);
         var _ = probe.file(); // a missing program must not count as "not yet"
         try {
             probe.and("--host=" + sockets, "--port=5432").text(monitor, "");

@@ -1,30 +1,25 @@
 package io.holdfast.agent.database;
 
-import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.RunningProgram;
 import io.holdfast.agent.stream.StoredDump;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Puts what {@link PgWalShipper} has stored back into segment files. Used once. */
+/** Reads what {@link PgWalShipper} has stored, and puts it back into segment files. */
 final class PgWalExtractor implements AutoCloseable {
-    private final DatabaseConnectionConfig server;
-    private final Path pgWal;
     private final StoredDump shipped;
     private final PgWalRange range;
     private @Nullable RunningProgram segment;
-    private long position;
 
-    PgWalExtractor(DatabaseConnectionConfig server, Path pgWal, StoredDump shipped)
-            throws JobFailed {
-        this.server = server;
-        this.pgWal = pgWal;
+    private interface FileVisitor {
+        void visit(StoredDump group, String name, long from, long to) throws IOException;
+    }
+
+    PgWalExtractor(StoredDump shipped) throws JobFailed {
         this.shipped = shipped;
         this.range = PgWalRange.of(shipped).orElseThrow(() -> broken("it has no range"));
-        this.position = range.from();
     }
 
     private static JobFailed broken(String why) {
@@ -32,56 +27,67 @@ final class PgWalExtractor implements AutoCloseable {
                 "The WAL of this backup is not whole: " + why + ". Choose another backup");
     }
 
-    /** @return the WAL that is now in the folder */
-    PgWalRange extract() throws IOException {
-        StoredDump jobs = shipped.folder(PgWalShipper.WAL).orElseThrow(() -> broken("it has none"));
-        for (String job : jobs.folderNames()) {
-            StoredDump groups = jobs.folder(job).orElseThrow();
-            for (String group : groups.folderNames()) {
-                StoredDump files = groups.folder(group).orElseThrow();
-                for (String name : files.names()) {
-                    append(files, name);
-                }
-            }
-        }
-        if (position != range.to()) {
-            throw broken("it ends at " + PgWalRange.name(position));
-        }
+    void scan(PgWalScan scan) throws IOException {
+        var _ = visitUntil(range.to(), (group, name, _, _) -> scan.read(group.peek(name)));
+        scan.finish();
+    }
+
+    /** Writes the WAL at least up to a position. */
+    void extract(PgDataFolder folder, long needed) throws IOException {
+        long end =
+                visitUntil(
+                        Math.min(needed, range.to()),
+                        (group, name, from, to) -> append(folder, group.open(name), from, to));
         if (segment != null) {
             segment.finish();
             // The server reads whole segments only.
-            PgBaseBackupMethod.run(
-                    server,
-                    shipped.monitor(),
+            folder.run(
                     "truncate",
                     "--size=" + range.segmentBytes(),
-                    pgWal.resolve(range.segment(position)).toString());
+                    folder.wal().resolve(range.segment(end)));
         }
-        return range;
     }
 
-    private void append(StoredDump files, String name) throws IOException {
-        long from = PgWalRange.position(name);
-        long end = from + files.size(name);
-        if (from >= 0 && end <= range.from()) {
-            return; // older than the base backup; no file spans two segments
+    /** @return the position after the last file that was visited */
+    private long visitUntil(long end, FileVisitor visitor) throws IOException {
+        long position = range.from();
+        StoredDump jobs = shipped.folder(PgWalShipper.WAL).orElseThrow(() -> broken("it has none"));
+        for (String job : jobs.folderNames()) {
+            StoredDump groups = jobs.folder(job).orElseThrow();
+            for (String groupName : groups.folderNames()) {
+                StoredDump group = groups.folder(groupName).orElseThrow();
+                for (String name : group.names()) {
+                    long from = PgWalRange.position(name);
+                    long to = from + group.size(name);
+                    if (from >= 0 && to <= range.from()) {
+                        continue; // older than the base backup; no file spans two segments
+                    }
+                    if (from != position || to > Math.min(range.to(), range.segmentEnd(from))) {
+                        throw broken("it lacks " + PgWalRange.lsn(position));
+                    }
+                    visitor.visit(group, name, from, to);
+                    position = to;
+                    if (position >= end) {
+                        return position;
+                    }
+                }
+            }
         }
-        if (from != position || end > range.segmentEnd(from)) {
-            throw broken("it lacks " + PgWalRange.name(position));
-        }
+        throw broken("it ends at " + PgWalRange.lsn(position));
+    }
+
+    private void append(PgDataFolder folder, InputStream bytes, long from, long to)
+            throws IOException {
         RunningProgram file = segment;
         if (file == null) {
             file =
-                    PgBaseBackupMethod.writer(server, pgWal.resolve(range.segment(from)))
+                    folder.writer(folder.wal().resolve(range.segment(from)))
                             .start(shipped.monitor());
             segment = file;
         }
-        try (InputStream bytes = files.open(name)) {
-            ByteStreams.copy(bytes, file.stdin());
-        }
-        position = end;
-        if (end == range.segmentEnd(from)) {
-            file.stdin().flush();
+        bytes.transferTo(file.stdin());
+        file.stdin().flush();
+        if (to == range.segmentEnd(from)) {
             file.finish();
             segment = null;
         }

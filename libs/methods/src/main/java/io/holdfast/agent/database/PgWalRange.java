@@ -1,6 +1,8 @@
 package io.holdfast.agent.database;
 
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
+import java.io.IOException;
 import java.util.Optional;
 
 /**
@@ -15,12 +17,20 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
     static final String NOTE = "wal-range";
 
     /** Answers {@link #parse}'s text for the segment that the server writes now. */
-    static final String NOW =
+    private static final String NOW =
             """
             SELECT concat_ws(',', system_identifier, ('x' || left(pg_walfile_name(lsn), 8))::bit(32)::bigint, size, at - at % size, at - at % size)
             FROM pg_control_system(), (SELECT bytes_per_wal_segment AS size FROM pg_control_init()) i,
                  (SELECT lsn, (lsn - '0/0')::bigint AS at FROM pg_current_wal_flush_lsn() lsn) l\
             """;
+
+    /** The pattern of a position as PostgreSQL prints it. */
+    static final String LSN = "[0-9A-F]{1,8}/[0-9A-F]{1,8}";
+
+    /** The empty range at the start of the segment that a server writes now. */
+    static PgWalRange now(PgClientRunner postgres, JobMonitor monitor) throws IOException {
+        return parse(postgres.sql(monitor, NOW)).orElseThrow();
+    }
 
     static Optional<PgWalRange> of(StoredDump dump) {
         return dump.note(NOTE).flatMap(PgWalRange::parse);
@@ -52,21 +62,44 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
         return new PgWalRange(system, timeline, segmentBytes, from, end);
     }
 
-    boolean isOfSameHistory(PgWalRange other) {
-        return system.equals(other.system)
-                && timeline == other.timeline
-                && segmentBytes == other.segmentBytes;
+    /** The empty range at the start of the segment that has a position. */
+    PgWalRange beginningAt(long position) {
+        return new PgWalRange(
+                system, timeline, segmentBytes, segmentStart(position), segmentStart(position));
     }
 
     /** The name of the segment file that has a position. */
     String segment(long position) {
-        return "%08X%08X%08X"
-                .formatted(timeline, position >>> 32, (position & 0xffffffffL) / segmentBytes);
+        return "%08X".formatted(timeline) + segmentNumber(position, segmentBytes);
+    }
+
+    /** A segment file's name without its timeline. */
+    static String segmentNumber(long position, long segmentBytes) {
+        return "%08X%08X".formatted(position >>> 32, (position & 0xffffffffL) / segmentBytes);
+    }
+
+    static String historyFile(long timeline) {
+        return "%08X.history".formatted(timeline);
+    }
+
+    /** A position as PostgreSQL prints it. */
+    static String lsn(long position) {
+        return "%X/%X".formatted(position >>> 32, position & 0xffffffffL);
+    }
+
+    /** Reads what matches {@link #LSN}. */
+    static long parseLsn(String lsn) {
+        String[] halves = lsn.split("/", -1);
+        return Long.parseLong(halves[0], 16) << 32 | Long.parseLong(halves[1], 16);
+    }
+
+    long segmentStart(long position) {
+        return position - position % segmentBytes;
     }
 
     /** The position after the segment that has one. */
     long segmentEnd(long position) {
-        return position - position % segmentBytes + segmentBytes;
+        return segmentStart(position) + segmentBytes;
     }
 
     /** The name of a file or folder of shipped WAL that begins at a position; such names sort by it. */

@@ -18,12 +18,16 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs {@code pg_receivewal} into a temporary folder, and reads from there. It uses no slot: only stored WAL may be released. */
+/**
+ * Runs {@code pg_receivewal} into a temporary folder, and reads from there. It uses no slot: only stored WAL may be released. It reports
+ * no flush position, so that the server never takes it for a synchronous standby.
+ */
 final class PgWalReceiver implements AutoCloseable {
     /** The receiver pauses while the folder has so much that is not stored. */
     private static final long MOST_WAITING_BYTES = 1L << 30;
 
-    private static final Duration LAST_POLL = Duration.ofMillis(100);
+    private static final Duration STALLED = Duration.ofMinutes(2);
+    private static final Duration POLL = Duration.ofMillis(100);
     private static final int LAST_POLLS = 100;
     private static final String PARTIAL = ".partial";
 
@@ -59,7 +63,11 @@ final class PgWalReceiver implements AutoCloseable {
     String ask(String statement) throws IOException {
         if (session == null) {
             session = postgres.psql(postgres.maintenance()).start(monitor);
-            session.tell("SET search_path = pg_catalog;\n");
+            session.tell(
+                    "SET search_path = pg_catalog; SET statement_timeout = 0;"
+                            + (postgres.version().atLeast(14)
+                                    ? " SET idle_session_timeout = 0;\n"
+                                    : "\n"));
         }
         session.tell(statement + ";\n");
         return session.line();
@@ -84,12 +92,34 @@ final class PgWalReceiver implements AutoCloseable {
         folder.requireSpace();
         String[] now =
                 ask("SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0',"
-                                + " (SELECT coalesce(max(flush_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '"
+                                + " (SELECT coalesce(max(write_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '"
                                 + application
                                 + "')")
                         .split("\\|", -1);
         received = Math.max(received, Long.parseLong(now[2]));
         return new Moment(Instant.ofEpochSecond(Long.parseLong(now[0])), Long.parseLong(now[1]));
+    }
+
+    /** Waits until WAL has arrived beyond the position up to which it was taken. */
+    void awaitMore(long stored) throws IOException {
+        long began = System.nanoTime();
+        var _ = poll(stored);
+        while (received <= stored) {
+            if (System.nanoTime() - began > STALLED.toNanos()) {
+                throw new JobFailed("No WAL has arrived for " + STALLED.toMinutes() + " minutes");
+            }
+            PitrLogs.pause(POLL, monitor);
+            var _ = poll(stored);
+        }
+    }
+
+    /** Whether {@code pg_receivewal} has ended by itself. */
+    boolean hasEnded() {
+        return receiver != null && !receiver.isAlive();
+    }
+
+    Path folder() {
+        return folder.path();
     }
 
     /** The position up to which {@link #open} can read, as of the last {@link #poll}. */
@@ -107,7 +137,7 @@ final class PgWalReceiver implements AutoCloseable {
         if (running != null) {
             // A server that shuts down sends the rest of its WAL last.
             for (int poll = 0; running.isAlive() && poll < LAST_POLLS; poll++) {
-                PitrLogs.pause(LAST_POLL, monitor);
+                PitrLogs.pause(POLL, monitor);
             }
             running.close();
         }
@@ -135,7 +165,11 @@ final class PgWalReceiver implements AutoCloseable {
         postgres.programs("touch").getLast().and(file(position) + PARTIAL).text(monitor, "");
         return postgres.client("pg_receivewal", postgres.maintenance())
                 .with("PGAPPNAME", application)
-                .and("--synchronous", "--no-loop", "--directory=" + folder.path())
+                .and(
+                        "--no-sync",
+                        "--status-interval=1",
+                        "--no-loop",
+                        "--directory=" + folder.path())
                 .start(monitor);
     }
 

@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,9 @@ import java.util.Optional;
  * One job that ships a server's WAL. Each of its pieces has the newest base backup and all WAL since, so none needs another; what
  * earlier pieces have is only referenced. WAL is appended as files {@code wal/JOB/GROUP/POSITION}, so that a checkpoint sends each
  * byte once, and rewrites only small folders.
+ *
+ * <p>A job first reads the end of what it builds on from the server again, and commits nothing unless the {@link PgWalFingerprint} is
+ * the same. Otherwise it asks for a new base backup.
  */
 final class PgWalShipper {
     static final String BASE = "base";
@@ -33,9 +37,12 @@ final class PgWalShipper {
     private static final Duration KEPT = Duration.ofMinutes(5);
 
     private static final Duration POLL = Duration.ofMillis(50);
-    private static final Duration STALLED = Duration.ofMinutes(2);
     private static final int FILES_PER_GROUP = 32;
 
+    private static final String RESET =
+            "The server was restored or reset, so its WAL does not continue what is stored";
+
+    /** @param position from where the server must keep its WAL for a job to go on from this checkpoint */
     private record Stored(long nanos, long position) {}
 
     private final DumpWriter dump;
@@ -44,19 +51,35 @@ final class PgWalShipper {
     private final Instant baseEnded;
     private final String jobFolder;
     private final Deque<Stored> unreleased = new ArrayDeque<>();
+    private final PgWalParser parser = new PgWalParser(this::inspect);
+    private final List<PgWalFingerprint> unnotedBackupEnds = new ArrayList<>();
     private PgWalRange wal;
+
+    /** The fingerprint at the end of what is stored, in shipped WAL or in the base backup. */
+    private PgWalFingerprint tail;
+
+    /** The position up to which the server's WAL was read. */
+    private long position;
+
     private Optional<Instant> covered = Optional.empty();
     private String group = "";
     private int files;
 
-    private PgWalShipper(DumpWriter dump, PgWalSlot slot, PgWalRange wal, Instant baseEnded) {
+    private PgWalShipper(
+            DumpWriter dump,
+            PgWalSlot slot,
+            PgWalRange wal,
+            PgWalFingerprint tail,
+            Instant baseEnded) {
         this.dump = dump;
         this.monitor = dump.monitor();
         this.slot = slot;
         this.wal = wal;
+        this.tail = tail;
+        this.position = wal.segmentStart(tail.from());
         this.baseEnded = baseEnded;
         this.jobFolder = PgWalRange.name(wal.to());
-        unreleased.add(new Stored(System.nanoTime(), wal.to()));
+        unreleased.add(new Stored(System.nanoTime(), position));
     }
 
     /** @param source as {@code pgwal://main} */
@@ -65,70 +88,124 @@ final class PgWalShipper {
         JobMonitor monitor = dump.monitor();
         PgClientRunner postgres =
                 PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE);
+        PgWalSlot slot = PgWalSlot.check(postgres, dump.client(), monitor);
         Optional<StoredDump> earlier = dump.before();
-        Optional<StoredDump> base =
-                dump.newest(WalSource.baseOf(source)).filter(d -> PgWalRange.of(d).isPresent());
-        if (base.isEmpty() && earlier.isPresent()) {
+        StoredDump base = newestBase(source, earlier, dump);
+        PgWalRange wal = PgWalRange.of(base).orElseThrow();
+        requireSameTimeline(wal, PgWalRange.now(postgres, monitor), monitor);
+        PgWalFingerprint baseEnd =
+                PgWalFingerprint.backupEndsOf(base).stream()
+                        .findFirst()
+                        .orElseThrow(() ->
+                                needsBase(
+                                        "The last base backup is of release 0.3, which cannot show that the WAL continues it",
+                                        monitor));
+        if (!slot.exists()) {
+            warnOfLostSlot(slot, monitor);
+            slot.create(postgres, monitor);
+        }
+        dump.keepFolder(BASE, base);
+        dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
+        Optional<PgWalFingerprint> earlierTail =
+                earlier.filter(stored -> PgWalFingerprint.backupEndsOf(stored).contains(baseEnd))
+                        .flatMap(PgWalFingerprint::tailOf);
+        if (earlierTail.isPresent()) {
+            keep(earlier.orElseThrow(), wal.from(), dump);
+            wal = wal.until(earlierTail.get().to());
+        }
+        new PgWalShipper(dump, slot, wal, earlierTail.orElse(baseEnd), PitrLogs.taken(base))
+                .run(postgres);
+    }
+
+    private static StoredDump newestBase(
+            String source, Optional<StoredDump> earlier, DumpWriter dump) throws IOException {
+        Optional<StoredDump> base = dump.newest(WalSource.baseOf(source));
+        if (base.flatMap(PgWalRange::of).isEmpty() && earlier.isPresent()) {
             base = earlier.get().folder(BASE);
         }
-        PgWalSlot slot = PgWalSlot.check(postgres, dump.client(), monitor);
-        PgWalRange start =
-                base.flatMap(PgWalRange::of)
-                        .orElseThrow(() -> needsBase("There is no base backup to begin with"));
-        if (!start.isOfSameHistory(
-                PgWalRange.parse(postgres.sql(monitor, PgWalRange.NOW)).orElseThrow())) {
-            throw needsBase("The last base backup is of another server or timeline");
+        return base.filter(found -> PgWalRange.of(found).isPresent())
+                .orElseThrow(() ->
+                        needsBase(
+                                "This machine has no base backup that was made for shipping and with its current keys",
+                                dump.monitor()));
+    }
+
+    private static void requireSameTimeline(PgWalRange base, PgWalRange now, JobMonitor monitor)
+            throws JobFailed {
+        if (!base.system().equals(now.system())) {
+            // It may be an empty server in place of a lost one, and must not become the newest
+            // backup unasked.
+            throw new JobFailed(
+                    "This is not the server of the last base backup: it was initialised anew, or upgraded. If it has the right data, back up this client");
         }
-        slot.create(postgres, monitor);
-        dump.keepFolder(BASE, base.orElseThrow());
-        dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
-        PgWalRange stored = earlier.isEmpty() ? start : keep(earlier.get(), start, dump);
-        try (PgWalReceiver receiver = new PgWalReceiver(postgres, stored, dump.job(), monitor)) {
-            new PgWalShipper(dump, slot, stored, PitrLogs.taken(base.orElseThrow())).run(receiver);
+        if (base.timeline() != now.timeline() || base.segmentBytes() != now.segmentBytes()) {
+            throw needsBase(
+                    "The server was restored or promoted, and has another timeline", monitor);
         }
     }
 
-    private static JobFailed needsBase(String why) {
-        return new JobFailed(why + ". Back up this client, and its WAL is shipped from then on");
+    private static JobFailed needsBase(String why, JobMonitor monitor) {
+        monitor.requestBaseBackup();
+        return new JobFailed(why + ". WAL is shipped again after a new base backup");
     }
 
-    /** Takes over the WAL of an earlier piece, from the start of the base backup on. @return what the dump has now */
-    private static PgWalRange keep(StoredDump earlier, PgWalRange start, DumpWriter dump)
-            throws IOException {
-        Optional<PgWalRange> had =
-                PgWalRange.of(earlier)
-                        .filter(start::isOfSameHistory)
-                        .filter(r -> r.from() <= start.from() && start.from() < r.to());
-        Optional<StoredDump> jobs = earlier.folder(WAL);
-        if (had.isEmpty() || jobs.isEmpty()) {
-            return start;
-        }
-        List<String> names = jobs.get().folderNames();
+    private static void warnOfLostSlot(PgWalSlot slot, JobMonitor monitor) {
+        monitor.warn(
+                "The slot %s was dropped, or has reached max_slot_wal_keep_size, and is created again. Under Patroni, list it in ignore_slots"
+                        .formatted(slot.name()));
+    }
+
+    /** Takes over the WAL of an earlier piece, from a position on. */
+    private static void keep(StoredDump earlier, long from, DumpWriter dump) throws IOException {
+        StoredDump jobs = earlier.folder(WAL).orElseThrow();
+        List<String> names = jobs.folderNames();
         for (int i = 0; i < names.size(); i++) {
-            if (i + 1 == names.size() || PgWalRange.position(names.get(i + 1)) > start.from()) {
-                dump.folder(WAL)
-                        .keepFolder(names.get(i), jobs.get().folder(names.get(i)).orElseThrow());
+            if (i + 1 == names.size() || PgWalRange.position(names.get(i + 1)) > from) {
+                dump.folder(WAL).keepFolder(names.get(i), jobs.folder(names.get(i)).orElseThrow());
             }
         }
-        return start.until(had.get().to());
+        PgWalFingerprint.backupEndsOf(earlier).stream()
+                .filter(end -> end.from() >= from)
+                .forEach(end -> end.noteAsBackupEnd(dump));
     }
 
-    private void run(PgWalReceiver receiver) throws IOException {
-        try {
-            follow(receiver);
-        } catch (IOException e) {
-            if (covered.isEmpty()) {
-                throw String.valueOf(e.getMessage()).contains("has already been removed")
-                        ? needsBase(
-                                "The server has removed WAL that was not stored, so there is a gap")
-                        : e;
+    private void run(PgClientRunner postgres) throws IOException {
+        try (PgWalReceiver receiver =
+                new PgWalReceiver(postgres, wal.beginningAt(position), dump.job(), monitor)) {
+            try {
+                requireSameHistory(receiver);
+                follow(receiver);
+            } catch (PgWalParser.InvalidWal e) {
+                throw needsBase("The server's WAL has " + e.getMessage(), monitor);
+            } catch (IOException e) {
+                if (covered.isEmpty()) {
+                    // The server's own message may be in any language.
+                    throw receiver.hasEnded() && !slot.keeps(wal, position, postgres, monitor)
+                            ? needsBase(
+                                    "The server no longer has the WAL that follows what is stored, so there is a gap",
+                                    monitor)
+                            : e;
+                }
+                monitor.warn("The WAL ends early: " + e.getMessage());
+                // After a failure to store, the parser is ahead and cannot go back.
+                long end = parser.fingerprint().equals(tail) ? receiver.drain(position) : position;
+                while (position < end) {
+                    read(receiver, Math.min(end, wal.segmentEnd(position)));
+                }
             }
-            monitor.warn("The WAL ends early: " + e.getMessage());
-            for (long end = receiver.drain(wal.to()); wal.to() < end; ) {
-                append(receiver, Math.min(end, wal.segmentEnd(wal.to())));
-            }
+            describe();
         }
-        describe();
+    }
+
+    private void requireSameHistory(PgWalReceiver receiver) throws IOException {
+        PgWalFingerprint expected = tail;
+        if (receiver.poll(position).flushed() < expected.to()) {
+            throw needsBase(RESET, monitor);
+        }
+        readUntil(receiver, expected.to());
+        if (!parser.fingerprint().equals(expected)) {
+            throw needsBase(RESET, monitor);
+        }
     }
 
     private void follow(PgWalReceiver receiver) throws IOException {
@@ -136,6 +213,7 @@ final class PgWalShipper {
         long committed = -1;
         long committedAt = began;
         while (true) {
+            long roundBegan = System.nanoTime();
             boolean last = monitor.isFinishing() || since(began, LENGTH);
             catchUp(receiver);
             if (last) {
@@ -149,8 +227,10 @@ final class PgWalShipper {
                 release(receiver);
             }
             monitor.covers(covered.orElseThrow());
-            long paused = System.nanoTime();
-            while (!monitor.isFinishing() && !since(paused, CHECKPOINT_EVERY)) {
+            if (!receiver.ask(slot.renew()).equals("0")) {
+                warnOfLostSlot(slot, monitor);
+            }
+            while (!monitor.isFinishing() && !since(roundBegan, CHECKPOINT_EVERY)) {
                 PitrLogs.pause(POLL, monitor);
             }
         }
@@ -162,27 +242,41 @@ final class PgWalShipper {
 
     /** Stores all that the server has flushed by now. */
     private void catchUp(PgWalReceiver receiver) throws IOException {
-        PgWalReceiver.Moment goal = receiver.poll(wal.to());
-        if (goal.flushed() < wal.to()) {
-            throw needsBase("The server was reset to an earlier state");
-        }
-        long moved = System.nanoTime();
-        while (wal.to() < goal.flushed()) {
-            long end =
-                    Math.min(
-                            Math.min(goal.flushed(), receiver.received()),
-                            wal.segmentEnd(wal.to()));
-            if (end > wal.to()) {
-                append(receiver, end);
-                moved = System.nanoTime();
-            } else if (since(moved, STALLED)) {
-                throw new JobFailed("No WAL has arrived for " + STALLED.toMinutes() + " minutes");
-            } else {
-                PitrLogs.pause(POLL, monitor);
-            }
-            var _ = receiver.poll(wal.to());
-        }
+        PgWalReceiver.Moment goal = receiver.poll(position);
+        readUntil(receiver, goal.flushed());
         covered = Optional.of(goal.time());
+    }
+
+    private void readUntil(PgWalReceiver receiver, long goal) throws IOException {
+        while (position < goal) {
+            receiver.awaitMore(position);
+            read(receiver, Math.min(Math.min(goal, receiver.received()), wal.segmentEnd(position)));
+        }
+    }
+
+    /** Checks the next WAL of one segment, and stores it unless an earlier job has. */
+    private void read(PgWalReceiver receiver, long end) throws IOException {
+        try (InputStream bytes = receiver.open(position, end)) {
+            bytes.transferTo(parser);
+        }
+        if (end > wal.to()) {
+            append(receiver, end);
+            tail = parser.fingerprint();
+            unnotedBackupEnds.forEach(backupEnd -> backupEnd.noteAsBackupEnd(dump));
+        }
+        unnotedBackupEnds.clear();
+        position = end;
+        receiver.removeBefore(end);
+    }
+
+    private void inspect(PgWalRecord record) throws PgWalParser.InvalidWal {
+        if (record.kind() == PgWalRecord.Kind.BACKUP_END) {
+            unnotedBackupEnds.add(parser.fingerprint());
+        } else if (record.kind() == PgWalRecord.Kind.PARAMETER_CHANGE
+                && record.setsMinimalLevel()) {
+            throw new PgWalParser.InvalidWal(
+                    "a time with wal_level = minimal, which cannot be replayed");
+        }
     }
 
     private void append(PgWalReceiver receiver, long end) throws IOException {
@@ -199,28 +293,28 @@ final class PgWalShipper {
             }
         }
         wal = wal.until(end);
-        receiver.removeBefore(end);
     }
 
     private void describe() {
         dump.note(PgWalRange.NOTE, wal.text());
+        dump.note(PgWalFingerprint.TAIL, tail.text());
         dump.note(PitrLogs.TAKEN, covered.orElseThrow().toString());
         dump.covers(new WalSource.Coverage(baseEnded, covered.orElseThrow()));
     }
 
     /** Advances the slot to what was stored a while ago, and sooner if that would take a quarter of its limit. */
     private void release(PgWalReceiver receiver) throws IOException {
-        unreleased.add(new Stored(System.nanoTime(), wal.to()));
-        long position = 0;
+        unreleased.add(new Stored(System.nanoTime(), tail.from()));
+        long released = 0;
         while (!unreleased.isEmpty()
                 && (since(unreleased.getFirst().nanos(), KEPT)
                         || wal.to() - unreleased.getFirst().position() > slot.limitBytes() / 4)) {
-            position = unreleased.removeFirst().position();
+            released = unreleased.removeFirst().position();
         }
-        if (position > 0) {
+        if (released > 0) {
             var _ =
                     receiver.ask(
-                            slot.release(Math.max(position, wal.to() - slot.limitBytes() / 4)));
+                            slot.release(Math.max(released, wal.to() - slot.limitBytes() / 4)));
         }
     }
 }

@@ -52,10 +52,7 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
     /** Does nothing if it exists. */
     void create(PgClientRunner postgres, JobMonitor monitor) throws IOException {
         if (!exists) {
-            postgres.sql(
-                    monitor,
-                    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '%1$s'; SELECT pg_create_physical_replication_slot('%1$s', true)"
-                            .formatted(name));
+            postgres.sql(monitor, renew());
             monitor.say(
                     "wal",
                     "the new slot %s keeps up to %d MB of WAL on the database's disk until it is stored"
@@ -63,10 +60,39 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
         }
     }
 
-    /** The statement that lets the server remove its WAL before a position. It answers one line. */
+    /** Whether the slot guarantees that the server has the segment with a position. */
+    boolean keeps(PgWalRange wal, long position, PgClientRunner postgres, JobMonitor monitor)
+            throws IOException {
+        return postgres.sql(
+                        monitor,
+                        "SELECT restart_lsn < '%s' FROM pg_replication_slots WHERE slot_name = '%s' AND wal_status <> 'lost'"
+                                .formatted(PgWalRange.lsn(wal.segmentEnd(position)), name))
+                .equals("t");
+    }
+
+    /** Statements that create the slot if it is missing or lost. They answer one line: 1 if they did, else 0. */
+    String renew() {
+        return locked(
+                """
+                SELECT count(pg_drop_replication_slot(slot_name)) FROM pg_replication_slots WHERE slot_name = '%1$s' AND (restart_lsn IS NULL OR wal_status = 'lost') \\gset
+                SELECT count(pg_create_physical_replication_slot('%1$s', true)) WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '%1$s')\
+                """
+                        .formatted(name));
+    }
+
+    /** Statements that let the server remove its WAL before a position. They answer one line. */
     String release(long position) {
-        return ("SELECT count(pg_replication_slot_advance(slot_name, lsn)) FROM pg_replication_slots, CAST('%X/%X' AS pg_lsn) lsn"
-                        + " WHERE slot_name = '%s' AND restart_lsn < lsn")
-                .formatted(position >>> 32, position & 0xffffffffL, name);
+        return locked(
+                "SELECT count(pg_replication_slot_advance(slot_name, '%1$s')) FROM pg_replication_slots WHERE slot_name = '%2$s' AND restart_lsn < '%1$s'"
+                        .formatted(PgWalRange.lsn(position), name));
+    }
+
+    /** A base backup and a WAL job both maintain the slot, and PostgreSQL fails the second of two concurrent users. */
+    private String locked(String statements) {
+        return "BEGIN; SELECT pg_advisory_xact_lock(hashtext('"
+                + name
+                + "')) \\gset\n"
+                + statements
+                + "; COMMIT";
     }
 }

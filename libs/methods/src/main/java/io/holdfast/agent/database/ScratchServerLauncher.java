@@ -85,11 +85,13 @@ final class ScratchServerLauncher {
 
     private static Loader pgBase(ScratchSandbox sandbox, StoredDump dump) throws IOException {
         var _ = PgRecovery.serverProgram(sandbox.server(), dumpedVersion(dump), dump.monitor());
-        return _ ->
-                PgBaseBackupMethod.load(
+        PgBaseRestore restore =
+                new PgBaseRestore(
                         sandbox.server(),
                         target(sandbox.work().resolve("data").toString(), false),
                         dump);
+        restore.checkMachine(); // what this machine lacks is no fault of the backup
+        return _ -> restore.run();
     }
 
     private static Loader mariaDb(ScratchSandbox sandbox, Source source, StoredDump dump)

@@ -1,0 +1,132 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.ExternalProgram;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A data folder that is being restored. All that writes to it runs as the server's user, who may have put links on the way. */
+record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monitor) {
+    private static final int TIMELINE_DIGITS = 8;
+
+    /** The output of {@code pg_controldata}. */
+    record Control(String text) {
+        long number(String label) throws JobFailed {
+            Matcher line =
+                    Pattern.compile("(?m)^" + Pattern.quote(label) + ": +(\\d{1,18})$")
+                            .matcher(text);
+            if (!line.find()) {
+                throw new JobFailed(
+                        "pg_controldata does not print '" + label + "' of the restored server");
+            }
+            return Long.parseLong(line.group(1));
+        }
+
+        long segmentBytes() throws JobFailed {
+            return number("Bytes per WAL segment");
+        }
+
+        PgServerLimits limits() throws JobFailed {
+            return new PgServerLimits(
+                    (int) number("max_connections setting"),
+                    (int) number("max_prepared_xacts setting"),
+                    (int) number("max_locks_per_xact setting"),
+                    text.matches("(?s).*track_commit_timestamp setting: +on.*"));
+        }
+    }
+
+    ExternalProgram tool(String name) {
+        return server.program(name, PgClientRunner.KIND);
+    }
+
+    String run(String name, Object... arguments) throws IOException {
+        return tool(name)
+                .and(Stream.of(arguments).map(Object::toString).toList())
+                .text(monitor, "");
+    }
+
+    /** A program that writes its input to a file. */
+    ExternalProgram writer(Path file) {
+        return tool("dd").and("of=" + file, "bs=1M", "status=none");
+    }
+
+    void write(Path file, String content) throws IOException {
+        writer(file).text(monitor, content);
+    }
+
+    void createFolder(Path folder) throws IOException {
+        run("install", "--directory", "--mode=700", folder);
+    }
+
+    /** The same folder, for steps that a cancel must not stop. */
+    PgDataFolder with(JobMonitor other) {
+        return new PgDataFolder(server, path, other);
+    }
+
+    PgVersion version() throws IOException {
+        return PgVersion.parse(run("cat", path.resolve("PG_VERSION")));
+    }
+
+    Control control(PgVersion version) throws IOException {
+        return new Control(
+                PgProgramLocator.best(server, "pg_controldata", version)
+                        .and("-D", path.toString())
+                        .text(monitor, ""));
+    }
+
+    /** The folder of the WAL, which had another name before version 10. */
+    Path wal() {
+        return path.resolve(Files.exists(path.resolve("pg_wal")) ? "pg_wal" : "pg_xlog");
+    }
+
+    /** The segment files by their names without the timeline. Of two timelines, the later one has the WAL that counts. */
+    SortedMap<String, String> segments() throws IOException {
+        SortedMap<String, String> segments = new TreeMap<>();
+        try (Stream<Path> files = Files.list(wal())) {
+            files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.matches("[0-9A-F]{24}"))
+                    .sorted()
+                    .forEachOrdered(name -> segments.put(name.substring(TIMELINE_DIGITS), name));
+        }
+        return segments;
+    }
+
+    /** All {@link #segments}, one after the other. */
+    InputStream readWal() throws IOException {
+        String files =
+                segments().values().stream()
+                        .map(name -> wal().resolve(name) + "\0")
+                        .collect(Collectors.joining());
+        return tool("xargs")
+                .and("--null", "cat")
+                .output(monitor, new ByteArrayInputStream(files.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Rewrites a record of the folder's WAL so that the server skips it. */
+    void disable(PgWalRecord record, long segmentBytes) throws IOException {
+        String segment =
+                Objects.requireNonNull(
+                        segments()
+                                .get(
+                                        PgWalRange.segmentNumber(
+                                                record.kindPosition(), segmentBytes)));
+        writer(wal().resolve(segment))
+                .and(
+                        "conv=notrunc",
+                        "oflag=seek_bytes",
+                        "seek=" + record.kindPosition() % segmentBytes)
+                .run(monitor, new ByteArrayInputStream(record.asNoOp()));
+    }
+}

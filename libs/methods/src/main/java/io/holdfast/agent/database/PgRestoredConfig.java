@@ -1,0 +1,86 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.StoredDump;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Gives a restored data folder the files without which no server starts. */
+final class PgRestoredConfig {
+    /** Where the files of {@link PgExternalConfigFiles} go. No server reads them there: they name the original's data folder, port and archive. */
+    private static final String ORIGINAL_CONFIG = "original-config";
+
+    /** The port of a copy that has no settings. Clients look for the original on the usual one. */
+    private static final int SPARE_PORT = 15432;
+
+    private PgRestoredConfig() {}
+
+    /**
+     * @param required the settings that the data needs
+     * @return what the job's outcome says of it
+     */
+    static String write(PgDataFolder folder, StoredDump base, List<String> required)
+            throws IOException {
+        List<String> settings = new ArrayList<>(List.of("port = " + SPARE_PORT));
+        required.forEach(setting -> settings.add(setting.replace("=", " = ")));
+        String summary = "";
+        if (addMissing(folder, "postgresql.conf", String.join("\n", settings) + "\n")) {
+            summary += ". Its postgresql.conf is new, and says only " + String.join(", ", settings);
+        }
+        if (addMissing(folder, "pg_hba.conf", "local all all peer\n")) {
+            summary += ". Its pg_hba.conf is new, and lets in local users only";
+        }
+        addMissing(folder, "pg_ident.conf", "");
+        List<String> names = PgExternalConfigFiles.names(base);
+        if (names.isEmpty()) {
+            if (!summary.isEmpty()) {
+                folder.monitor()
+                        .warn(
+                                "This backup lacks the configuration that was outside the data folder. Restore it from a backup of its own folder, as /etc/postgresql");
+            }
+            return summary;
+        }
+        Path aside = folder.path().resolve(ORIGINAL_CONFIG);
+        folder.createFolder(aside);
+        for (String name : names) {
+            base.feed(PgExternalConfigFiles.PREFIX + name, folder.writer(aside.resolve(name)));
+        }
+        return summary
+                + ". The original's %s are in %s, and not in use: copy what you need, but not data_directory or other paths of the original"
+                        .formatted(String.join(", ", names), aside);
+    }
+
+    /** Warns if the folder's own configuration would start no server, or that of another folder. */
+    static void check(PgDataFolder folder, ExternalProgram postgres) throws IOException {
+        try {
+            String used =
+                    postgres.and("-D", folder.path().toString(), "-C", "data_directory")
+                            .text(folder.monitor(), "");
+            if (!Path.of(used).normalize().equals(folder.path().normalize())) {
+                folder.monitor()
+                        .warn(
+                                "The restored postgresql.conf sets data_directory = '%s', so it would start the server of that folder. Remove the setting, or move the copy there"
+                                        .formatted(used));
+            }
+        } catch (JobFailed e) {
+            folder.monitor()
+                    .warn(
+                            "The restored configuration does not work here. Correct it before you start the server. "
+                                    + e.getMessage());
+        }
+    }
+
+    /** Answers whether the file was missing. */
+    private static boolean addMissing(PgDataFolder folder, String name, String content)
+            throws IOException {
+        boolean missing = !Files.exists(folder.path().resolve(name));
+        if (missing) {
+            folder.write(folder.path().resolve(name), content);
+        }
+        return missing;
+    }
+}

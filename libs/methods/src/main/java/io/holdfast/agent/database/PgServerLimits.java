@@ -1,0 +1,36 @@
+package io.holdfast.agent.database;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The settings that a server needs to keep the prepared transactions and commit timestamps of a restored folder. */
+record PgServerLimits(
+        int connections,
+        int preparedTransactions,
+        int locksPerTransaction,
+        boolean commitTimestamps) {
+    static final PgServerLimits DEFAULTS = new PgServerLimits(100, 0, 64, false);
+
+    PgServerLimits max(PgServerLimits other) {
+        return new PgServerLimits(
+                Math.max(connections, other.connections),
+                Math.max(preparedTransactions, other.preparedTransactions),
+                Math.max(locksPerTransaction, other.locksPerTransaction),
+                commitTimestamps || other.commitTimestamps);
+    }
+
+    /** Lines of the form {@code name=value}; none where the defaults will do. */
+    List<String> settings() {
+        List<String> settings = new ArrayList<>();
+        if (preparedTransactions > 0) {
+            // The three size the table that must hold the locks of prepared transactions.
+            settings.add("max_prepared_transactions=" + preparedTransactions);
+            settings.add("max_locks_per_transaction=" + locksPerTransaction);
+            settings.add("max_connections=" + connections);
+        }
+        if (commitTimestamps) {
+            settings.add("track_commit_timestamp=on");
+        }
+        return settings;
+    }
+}
