@@ -12,6 +12,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.node.stores.WalCheckpoints;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.CatalogRecord;
@@ -110,11 +111,18 @@ final class CatalogRebuild {
                                         of.members().stream().map(PoolMap.Member::node).toList())
                                 + ". It has the list of all backups, and a share of their chunks: they were not verified. Once all members run: holdfast verify"));
         CatalogRowBuilder rows = new CatalogRowBuilder(state);
-        List<ChunkId> ids = store.pieces();
+        List<ChunkId> ids = new ArrayList<>();
+        for (ChunkId id : store.pieces()) {
+            findings.progress("Listing backup " + (ids.size() + 1));
+            Optional<PieceHeader> header = header(id).filter(this::isNotEnded);
+            if (header.isPresent()) {
+                rows.preview(header.get());
+                ids.add(id);
+            }
+        }
         for (int i = 0; i < ids.size(); i++) {
             findings.progress("Reading backup " + (i + 1) + " of " + ids.size());
-            Optional<CatalogRowBuilder.Found> found =
-                    header(ids.get(i)).filter(this::isNotEnded).map(rows::next);
+            Optional<CatalogRowBuilder.Found> found = header(ids.get(i)).map(rows::next);
             if (found.isPresent()
                     && takes(found.get(), visitor)
                     && belongs.test(found.get().row().record())) {
@@ -204,7 +212,7 @@ final class CatalogRebuild {
             return true;
         }
         if (!backup || !visitor.takes(found)) {
-            passedOver++;
+            passedOver += WalCheckpoints.isCheckpoint(found.header()) ? 0 : 1;
             return false;
         }
         if (isGivenUp(found)) {

@@ -3,25 +3,39 @@ package io.holdfast.node.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.node.cli.RecoveryReport;
 import io.holdfast.node.cli.TestFindings;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.RealSites;
 import io.holdfast.node.state.RealSites.Piece;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.stores.WalCheckpoints;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.WalSource;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class CatalogRebuildTest {
@@ -69,6 +83,76 @@ class CatalogRebuildTest {
                     .extracting(piece -> piece.row().header())
                     .containsExactly(backup.row().header());
             assertThat(findings.isClean()).as("it tells of what can be taken back").isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"running", "failed", "unknown"})
+    void ofAnUnfinishedWalJobOnlyTheLastCheckpointBecomesABackup(String job) throws Exception {
+        try (RealSites sites = new RealSites(temp)) {
+            TestCluster cluster = sites.cluster;
+            ClusterState before = cluster.state();
+            UUID id = Uuid7.of(cluster.now() / 1000, new Random(1));
+            JobRecord open =
+                    cluster.open(
+                            JobPlanner.backup(
+                                    cluster.lookup(),
+                                    cluster.lookup().client("crit"),
+                                    "pgwal://main",
+                                    id,
+                                    JobPlanner.pieceFor(id)),
+                            "backup",
+                            TestCluster.CRIT,
+                            WalSource.LEVEL);
+            CatalogRecord row = JobPlanner.row(cluster.lookup(), open, 0, Map.of());
+            Piece[] checkpoints =
+                    Stream.of(10, 30, 20)
+                            .map(size ->
+                                    RealSites.piece(
+                                            id,
+                                            new CatalogRecord(
+                                                    WalSource.checkpointId(
+                                                            row.piece(), "root" + size),
+                                                    row.client(),
+                                                    row.clientName(),
+                                                    row.dataPiece(),
+                                                    row.type(),
+                                                    row.owner(),
+                                                    row.location(),
+                                                    row.backupTimeMicros(),
+                                                    row.expiryMicros(),
+                                                    size,
+                                                    row.originCatalog(),
+                                                    row.optional())))
+                            .toArray(Piece[]::new);
+            sites.local.stores(checkpoints).store().close();
+            if (job.equals("failed")) {
+                cluster.end(open, JobState.FAILED, "cut off");
+            }
+            ClusterState saved = job.equals("unknown") ? before : cluster.state();
+            RecoveryReport findings = TestFindings.unheard();
+            StateRollForward forward =
+                    new StateRollForward(
+                            LogTail.of(TestCluster.LOCAL_LINEAGE, 1, 1000, saved, List.of()),
+                            Instant.ofEpochMilli(cluster.now() / 1000),
+                            UUID::randomUUID,
+                            findings::problem);
+
+            try (StoreReader store = new StoreReader(sites.local.folder())) {
+                new CatalogRebuild(store, "l1", saved, findings)
+                        .into(sites.local.catalog(), _ -> true, forward::takes);
+            }
+
+            CatalogRow last = WalCheckpoints.row(checkpoints[1].header());
+            assertThat(findings.isClean()).as(TestFindings.text(findings)).isTrue();
+            assertThat(
+                            sites.local
+                                    .catalog()
+                                    .list(CatalogFilter.all(), Optional.empty(), 9)
+                                    .pieces())
+                    .extracting(piece -> piece.row())
+                    .containsExactly(last);
+            assertThat(JobPlanner.makerOf(forward.state(), last.piece())).isPresent();
         }
     }
 

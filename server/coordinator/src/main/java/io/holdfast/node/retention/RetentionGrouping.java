@@ -9,6 +9,7 @@ import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.WalSource;
 import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,6 +25,7 @@ import java.util.UUID;
  */
 final class RetentionGrouping {
     private static final String UNCLEAN = "\nsuspect or bad";
+    private static final long MAX_TIE_MICROS = 100_000;
 
     private final StateQueries lookup;
     private final Map<UUID, BackupMarks> marks = new HashMap<>();
@@ -48,6 +50,17 @@ final class RetentionGrouping {
     /** Suspect and bad backups have a series of their own, so that they displace no clean one. */
     String series(CatalogRecord backup) {
         return RetentionService.series(backup) + (isClean(backup) ? "" : UNCLEAN);
+    }
+
+    /** Two backups of one WAL job share their time. A microsecond for each second of WAL makes the longer one the newer. */
+    static long timeMicros(CatalogRecord backup) {
+        long seconds =
+                WalSource.coveredUntil(backup.optional()).getEpochSecond()
+                        - backup.backupTimeMicros() / 1_000_000;
+        return backup.backupTimeMicros()
+                + (WalSource.isOf(backup)
+                        ? Math.clamp(seconds, -MAX_TIE_MICROS, MAX_TIE_MICROS)
+                        : 0);
     }
 
     private boolean isClean(CatalogRecord backup) {

@@ -171,7 +171,7 @@ public final class RetentionService {
                     new SiteRetentionPlan.Piece(
                             record.piece(),
                             counting.series(record),
-                            record.backupTimeMicros(),
+                            RetentionGrouping.timeMicros(record),
                             keeping.local(),
                             keeping.dr(),
                             keeping.drMayGoFirst(),

@@ -13,6 +13,7 @@ import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.WalSource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +37,7 @@ public final class CatalogRowBuilder {
     private final ClusterState state;
     private final Set<UUID> seen = new HashSet<>();
     private final Map<UUID, CatalogRecord> newestGood = new HashMap<>();
+    private final Map<UUID, PieceHeader> lastOfWalJob = new HashMap<>();
     private String firstTwin = "";
     private long twins;
 
@@ -61,6 +63,18 @@ public final class CatalogRowBuilder {
         this.state = state;
     }
 
+    /** Shows a frame before the first {@link #next}. Of the frames shown, only a WAL job's last one becomes a new backup. */
+    public void preview(PieceHeader header) {
+        boolean mayCount =
+                WalCheckpoints.isCheckpoint(header)
+                        || state.job(header.job())
+                                .filter(job -> job.state() != JobState.OPEN)
+                                .isEmpty();
+        if (WalSource.isOf(header.record()) && !header.part() && mayCount) {
+            lastOfWalJob.merge(header.job(), header, WalCheckpoints::later);
+        }
+    }
+
     /** The next frame, in the order of the store. */
     public Found next(PieceHeader header) {
         ChunkId id = header.id();
@@ -69,10 +83,15 @@ public final class CatalogRowBuilder {
                 JobPlanner.makerOf(state, header.record().piece())
                         .filter(JobRecord::isLog)
                         .or(() -> state.job(header.job()));
-        Kind kind =
+        Kind ofJob =
                 job.isEmpty()
                         ? state.isForgotten(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
                         : kind(job.get(), id);
+        boolean isCheckpoint = WalCheckpoints.isCheckpoint(header);
+        Kind kind =
+                isCheckpoint && job.flatMap(JobRecord::row).isEmpty()
+                        ? checkpointKind(header, ofJob)
+                        : ofJob;
         if (header.part() || kind == Kind.LEFT_BEHIND) {
             return new Found(header, Kind.LEFT_BEHIND, new CatalogRow(header.record(), id));
         }
@@ -86,7 +105,12 @@ public final class CatalogRowBuilder {
             }
             return new Found(header, Kind.TWIN, new CatalogRow(header.record(), id));
         }
-        CatalogRecord row = job.flatMap(JobRecord::row).orElseGet(() -> judged(header, kind));
+        CatalogRecord row =
+                job.flatMap(JobRecord::row)
+                        .orElseGet(() ->
+                                isCheckpoint
+                                        ? WalCheckpoints.row(header).record()
+                                        : judged(header, kind));
         if (JobRecord.isWhole(row)
                 && !row.optional().containsKey(CatalogRecord.IMPORTED)
                 && !row.optional().containsKey(JobRecord.PARTIAL)) {
@@ -102,6 +126,14 @@ public final class CatalogRowBuilder {
                 : Optional.of(
                         "Some jobs have left more than one complete backup (%d more), first %s. A catalog that is made of this store lists the earliest, which its job may not have reported."
                                 .formatted(twins, firstTwin));
+    }
+
+    /** The last checkpoint of a job without a backup is a new backup, also if that job has failed. */
+    private Kind checkpointKind(PieceHeader checkpoint, Kind ofJob) {
+        if (!lastOfWalJob.getOrDefault(checkpoint.job(), checkpoint).equals(checkpoint)) {
+            return Kind.LEFT_BEHIND;
+        }
+        return ofJob == Kind.LEFT_BEHIND ? Kind.UNKNOWN : ofJob;
     }
 
     private static Kind kind(JobRecord job, ChunkId id) {
@@ -196,6 +228,7 @@ public final class CatalogRowBuilder {
                                 && (files(said) * 2 < files(before)
                                         || said.sizeBytes() < before.sizeBytes() / 2);
         if (lacks
+                && !WalSource.isOf(said)
                 && !fields.containsKey(CatalogRecord.IMPORTED)
                 && !fields.containsKey(JobRecord.PARTIAL)) {
             fields.put(

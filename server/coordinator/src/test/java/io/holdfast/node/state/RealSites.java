@@ -238,7 +238,7 @@ public final class RealSites implements AutoCloseable {
         return piece(job.id(), JobPlanner.row(other.lookup(), job, 1000, Map.of()));
     }
 
-    private static Piece piece(UUID job, CatalogRecord row) {
+    public static Piece piece(UUID job, CatalogRecord row) {
         try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             ChunkSealer.Sealed node =
                     sealer.node(
