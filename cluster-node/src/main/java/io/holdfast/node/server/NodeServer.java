@@ -539,7 +539,8 @@ final class NodeServer implements AutoCloseable {
         scheduler.startsWith(api::startScheduled);
         scheduler.reaches(roaming::isConnected);
         api.describesClientsBy(client -> wal.described(roaming.described(client)));
-        services.shipsWal(() -> wal.rounds(controller::serves, controller.tempo()::stir));
+        services.shipsWal(() ->
+                wal.rounds(controller::serves, controller.tempo()::stir, api::startScheduled));
         scheduler.heeds(jobs::isAtWork, pump::silent);
         scheduler.admitsBy(jobs::capacityOf, jobs::isReading);
         status.countsWaits(() -> Stream.concat(scheduler.waits(), jobs.waits()));

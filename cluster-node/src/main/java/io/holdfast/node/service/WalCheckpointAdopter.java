@@ -8,26 +8,28 @@ import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.node.stores.WalCheckpoints;
 import io.holdfast.replication.pool.PoolMemberClient;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
-import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/**
- * Makes a backup of the last checkpoint of a WAL job that was cut off, as by the loss of its machine or its site. The backup gets
- * a job of its own, so that it cannot conflict with what a returning site has made of the same job.
- */
+/** Applies {@link WalCheckpoints} on the leader: finds the last checkpoints of unfinished jobs in a store, and lists them. Blocks. */
 final class WalCheckpointAdopter {
-    private static final String MESSAGE = "The WAL that was stored when its job was interrupted.";
-
     private final RaftClusterStateStore log;
     private final NodeRpcClients peers;
 
@@ -36,82 +38,113 @@ final class WalCheckpointAdopter {
         this.peers = peers;
     }
 
-    /** Does nothing if the job's storage has no checkpoint of it. Blocks; may be repeated. */
-    void adopt(StateQueries lookup, JobRecord job) throws IOException {
-        Endpoint storage = lookup.physical(job.job().pairs().getFirst().output()).endpoint();
-        Optional<PieceHeader> found = lastCheckpoint(lookup, storage, job);
-        if (found.isEmpty() || !peers.storage(storage).holds(job.id(), found.get().id())) {
-            return;
+    /** Adopts what the active site has of a job that was cut off. May be repeated. */
+    void adoptCutOff(StateQueries lookup, JobRecord job) throws IOException {
+        Endpoint storage = lookup.physical(JobPlanner.location(job.job())).endpoint();
+        Search search =
+                new Search(
+                        Set.of(job.id()),
+                        endedBefore(lookup.state(), job.client(), job.openedMicros()),
+                        Set.of());
+        for (PieceHeader checkpoint : lastCheckpoints(lookup.state(), storage, search)) {
+            adopt(lookup, checkpoint);
         }
-        CatalogRow row = row(found.get());
-        peers.catalogOf(lookup, row.record()).record(row);
-        log.submit(
-                new StateCommand.PieceRecovered(
-                        CatalogRowBuilder.jobOf(lookup.state(), row, MESSAGE).orElseThrow(),
-                        log.lineage()));
     }
 
-    /** Made of the header alone, so that both sites would write the same row. */
-    static CatalogRow row(PieceHeader checkpoint) {
-        CatalogRecord said = checkpoint.record();
-        Map<String, String> fields = new TreeMap<>(said.optional());
-        fields.put("job", JobPlanner.pieceFor(said.piece()).toString());
-        fields.put("files", Long.toString(CatalogRowBuilder.files(said)));
-        fields.put("root", checkpoint.root().toString());
-        // The job that the cluster state makes of a row names its piece in the location.
-        String location =
-                said.location().replaceFirst("piece:[0-9a-f-]{36}", "piece:" + said.piece());
-        return new CatalogRow(
-                new CatalogRecord(
-                        said.piece(),
-                        said.client(),
-                        said.clientName(),
-                        said.dataPiece(),
-                        said.type(),
-                        said.owner(),
-                        location,
-                        said.backupTimeMicros(),
-                        said.expiryMicros(),
-                        Math.clamp(said.sizeBytes(), 0, 1L << 50),
-                        said.originCatalog(),
-                        fields),
-                checkpoint.id());
+    /** The last checkpoints that a returned site has of a client's unfinished jobs. It may have shipped WAL long after it was cut off. */
+    List<PieceHeader> findReturned(
+            StateQueries lookup, DivergenceReport report, UUID client, Endpoint storage)
+            throws IOException {
+        ClusterState state = lookup.state();
+        Map<UUID, Long> unfinished = WalJobRules.unfinishedAt(report, state, client);
+        Optional<Endpoint> returned = lookup.at(storage, report.epoch().site());
+        if (unfinished.isEmpty() || returned.isEmpty()) {
+            return List.of();
+        }
+        Set<ChunkId> later =
+                headers(
+                        state.jobsOf(client).stream()
+                                .filter(job -> job.openedMicros() > report.timeMicros()));
+        return lastCheckpoints(
+                state,
+                returned.get(),
+                new Search(
+                        unfinished.keySet(),
+                        endedBefore(state, client, Collections.min(unfinished.values())),
+                        later));
     }
 
-    /** Reads the store's pieces backwards, as far as a backup of its client that had ended before the job began. */
-    private Optional<PieceHeader> lastCheckpoint(
-            StateQueries lookup, Endpoint storage, JobRecord job) throws IOException {
-        Set<ChunkId> earlier =
-                lookup.state().jobsOf(job.client()).stream()
-                        .filter(one -> one.isProtected() || lookup.state().hasOneSite())
-                        .filter(one -> one.endedMicros() < job.openedMicros())
-                        .flatMap(one -> one.pieceHeader().stream())
-                        .collect(Collectors.toSet());
+    /** Adopts one of {@link #findReturned}. @return false while the active site's store lacks it */
+    boolean adoptReturned(StateQueries lookup, PieceHeader checkpoint) throws IOException {
+        Endpoint storage =
+                lookup.physical(Identifier.parse(checkpoint.record().location())).endpoint();
+        boolean hasArrived = peers.storage(storage).holds(checkpoint.job(), checkpoint.id());
+        if (hasArrived) {
+            adopt(lookup, checkpoint);
+        }
+        return hasArrived;
+    }
+
+    private void adopt(StateQueries lookup, PieceHeader checkpoint) throws IOException {
+        CatalogRow row = WalCheckpoints.row(checkpoint);
+        if (JobPlanner.makerOf(log.state(), row.piece()).isEmpty()
+                && log.state().expiry(row.piece()).isEmpty()) {
+            peers.catalogOf(lookup, row.record()).record(row);
+            log.submit(
+                    new StateCommand.PieceRecovered(
+                            WalCheckpoints.jobOf(lookup.state(), row).orElseThrow(),
+                            log.lineage()));
+        }
+    }
+
+    /** The checkpoints of {@code jobs} were stored after all pieces of {@code earlier}, and before all of {@code later}. */
+    private record Search(Set<UUID> jobs, Set<ChunkId> earlier, Set<ChunkId> later) {}
+
+    /** A backup that was merged, or is not protected, may have reached a store after the checkpoints, so it bounds no search. */
+    private static Set<ChunkId> endedBefore(ClusterState state, UUID client, long micros) {
+        return headers(
+                state.jobsOf(client).stream()
+                        .filter(job -> job.isProtected() || state.hasOneSite())
+                        .filter(job -> !job.recovered() && job.endedMicros() < micros));
+    }
+
+    private static Set<ChunkId> headers(Stream<JobRecord> jobs) {
+        return jobs.flatMap(job -> job.pieceHeader().stream()).collect(Collectors.toSet());
+    }
+
+    /** Reads a store's pieces backwards. @return the last whole checkpoint of each job that has one */
+    private List<PieceHeader> lastCheckpoints(ClusterState state, Endpoint storage, Search search)
+            throws IOException {
         IOException silent = new IOException("Storage " + storage + " has no store");
-        for (Endpoint store : PoolQueries.stores(lookup.state(), storage)) {
+        for (Endpoint store : PoolQueries.stores(state, storage)) {
             try {
                 PoolMemberClient member = peers.member(store);
-                for (ChunkId id : member.pieces().reversed()) {
-                    if (earlier.contains(id)) {
+                Set<UUID> wanted = new HashSet<>(search.jobs());
+                List<PieceHeader> found = new ArrayList<>();
+                for (ChunkId id :
+                        member.pieces().stream()
+                                .takeWhile(one -> !search.later().contains(one))
+                                .toList()
+                                .reversed()) {
+                    if (wanted.isEmpty() || search.earlier().contains(id)) {
                         break;
                     }
                     Optional<PieceHeader> header =
-                            member.piece(id).filter(piece -> isCheckpoint(piece, job));
-                    if (header.isPresent()) {
-                        return header;
+                            member.piece(id)
+                                    .filter(piece ->
+                                            wanted.contains(piece.job())
+                                                    && WalCheckpoints.isCheckpoint(piece));
+                    if (header.isPresent()
+                            && peers.storage(storage).holds(header.get().job(), id)) {
+                        wanted.remove(header.get().job());
+                        found.add(header.get());
                     }
                 }
-                return Optional.empty();
+                return found;
             } catch (IOException e) {
                 silent = e; // every member of a pool has all PIECE frames
             }
         }
         throw silent;
-    }
-
-    private static boolean isCheckpoint(PieceHeader piece, JobRecord job) {
-        return !piece.part()
-                && piece.job().equals(job.id())
-                && !JobPlanner.pieceOf(job.job()).equals(Optional.of(piece.record().piece()));
     }
 }

@@ -1,15 +1,23 @@
 package io.holdfast.node.service;
 
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -18,11 +26,14 @@ import java.util.concurrent.TimeUnit;
  *
  * @param jobs newest first, without the adopted checkpoints
  * @param pieces the jobs that have made a backup, newest first, with those
- * @param lastBackupMicros when the newest backup of the server ended; 0 if none is known
- * @param backupRuns whether an ordinary backup of the client is open
+ * @param bases the jobs that back up the server, however they have ended, newest first
  */
-record WalJobRules(
-        List<JobRecord> jobs, List<JobRecord> pieces, long lastBackupMicros, boolean backupRuns) {
+record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases) {
+    /** While base backups bring no WAL, the pause before the next one grows fourfold from the first to the longest. */
+    private static final Duration FIRST_BASE_PAUSE = Duration.ofMinutes(1);
+
+    private static final Duration MAX_BASE_PAUSE = Duration.ofDays(1);
+
     private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
     private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
 
@@ -45,15 +56,78 @@ record WalJobRules(
                 all.stream().filter(job -> !job.recovered()).toList(),
                 all.stream().filter(job -> job.row().isPresent() && !job.isExpired()).toList(),
                 state.jobsOf(client).stream()
-                        .filter(job -> job.isLiveBackup() && job.state().isComplete())
+                        .filter(JobRecord::isLiveBackup)
                         .filter(job ->
                                 Source.allOf(job.job().pairs().getFirst().input())
                                         .contains(Source.parse(WalSource.baseOf(source))))
-                        .findFirst()
-                        .map(JobRecord::endedMicros)
-                        .orElse(0L),
-                state.jobsOf(client).stream()
-                        .anyMatch(job -> job.isLiveBackup() && job.state() == JobState.OPEN));
+                        .toList());
+    }
+
+    /** The backup jobs of a client that a returned site has not ended with a backup, and when each began. */
+    static Map<UUID, Long> unfinishedAt(DivergenceReport report, ClusterState state, UUID client) {
+        Map<UUID, Long> unfinished = new HashMap<>();
+        report.jobs().stream()
+                .filter(job -> job.client().equals(client) && job.kind().equals("backup"))
+                .forEach(job -> unfinished.put(job.job(), job.openedMicros()));
+        // The report lacks a job that was open at the fork, and still is there.
+        Set<String> sources = new HashSet<>();
+        for (JobRecord job : state.jobsOf(client)) {
+            if (job.isLog()
+                    && !job.recovered()
+                    && job.epoch().equals(report.epoch())
+                    && sources.add(sourceOf(job))
+                    && job.row().isEmpty()) {
+                unfinished.put(job.id(), job.openedMicros());
+            }
+        }
+        report.jobs().stream()
+                .filter(job -> job.state().isComplete())
+                .forEach(job -> unfinished.remove(job.job()));
+        return unfinished;
+    }
+
+    private Optional<JobRecord> lastBase() {
+        return bases.stream().filter(job -> job.state().isComplete()).findFirst();
+    }
+
+    boolean baseRuns() {
+        return bases.stream().anyMatch(job -> job.state() == JobState.OPEN);
+    }
+
+    /**
+     * Whether the server's newest backup is of the machine that is in service. Another one may have old data, and must not make the
+     * newest backup unasked.
+     */
+    boolean isOfActiveMachine(ClientResource client, Epoch epoch) {
+        return client.drAddress().isEmpty()
+                || lastBase()
+                        .or(() -> pieces.stream().findFirst())
+                        .filter(job -> job.epoch().site() == epoch.site())
+                        .isPresent();
+    }
+
+    /** Whether to start a base backup, given that the newest job could not go on without one. */
+    boolean isBaseDue(Instant now) {
+        JobRecord last = jobs.getFirst();
+        if (open().isPresent() || baseRuns()) {
+            return false;
+        }
+        if (bases.isEmpty()) {
+            return true;
+        }
+        if (isUnknownTo(last, bases.getFirst())) {
+            return false;
+        }
+        long shipped = pieces.isEmpty() ? 0 : pieces.getFirst().endedMicros();
+        long fruitless =
+                bases.stream().takeWhile(job -> job.openedMicros() > shipped).limit(10).count();
+        long pauseMillis =
+                fruitless < 2
+                        ? 0
+                        : Math.min(
+                                FIRST_BASE_PAUSE.toMillis() << 2 * (fruitless - 2),
+                                MAX_BASE_PAUSE.toMillis());
+        return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis;
     }
 
     static String sourceOf(JobRecord job) {
@@ -75,18 +149,24 @@ record WalJobRules(
 
     boolean isDue(Epoch epoch, Instant now) {
         if (jobs.isEmpty()) {
-            return lastBackupMicros > 0 && !backupRuns; // it would fail for want of a base backup
+            return lastBase().isPresent() && !baseRuns(); // it would fail for want of a base backup
         }
         JobRecord last = jobs.getFirst();
-        if (open().isPresent() || backupRuns && pieces.isEmpty()) {
+        if (open().isPresent() || baseRuns() && pieces.isEmpty()) {
             return false;
         }
         // A base backup since then may be what the job has lacked.
         if (!last.epoch().equals(epoch)
-                || lastBackupMicros > last.openedMicros() && last.state() == JobState.FAILED) {
+                || lastBase().filter(base -> isUnknownTo(last, base)).isPresent()) {
             return true;
         }
         return now.toEpochMilli() - last.endedMicros() / 1000 >= pause(last).toMillis();
+    }
+
+    /** Whether a base backup ended too late to help a job: after its start if it has failed, else after its end. */
+    private static boolean isUnknownTo(JobRecord job, JobRecord base) {
+        return base.endedMicros()
+                > (job.state() == JobState.FAILED ? job.openedMicros() : job.endedMicros());
     }
 
     private Duration pause(JobRecord last) {
@@ -110,7 +190,7 @@ record WalJobRules(
     /** Why nothing is shipped while no job reports; empty where the next one is about to. */
     Optional<String> obstacle() {
         if (jobs.isEmpty()) {
-            return lastBackupMicros > 0
+            return lastBase().isPresent()
                     ? Optional.empty()
                     : Optional.of("it waits for a base backup. Back up this client");
         }
@@ -133,10 +213,10 @@ record WalJobRules(
     Optional<Instant> coveredUntil(boolean atBothSites) {
         return pieces.stream()
                 .filter(job -> !atBothSites || job.isProtected())
-                .findFirst()
-                .flatMap(JobRecord::row)
-                .flatMap(row ->
-                        WalSource.Coverage.parse(row.optional().getOrDefault(WalSource.COVERS, "")))
-                .map(WalSource.Coverage::until);
+                .map(job -> job.row().orElseThrow())
+                .max(
+                        Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                                .thenComparing(WalSource.BY_EXTENT))
+                .map(row -> WalSource.coveredUntil(row.optional()));
     }
 }

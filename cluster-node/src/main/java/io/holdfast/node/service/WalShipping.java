@@ -1,10 +1,14 @@
 package io.holdfast.node.service;
 
+import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.jobs.DedupDomainMoveSender;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
@@ -14,7 +18,9 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
@@ -27,6 +33,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
@@ -36,18 +43,22 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** On the leader: keeps one job open for each server whose WAL is shipped, and measures how far each site is behind. */
+/** On the leader: keeps one job open for each server whose WAL is shipped, starts a base backup where its history breaks, and measures how far each site is behind. */
 public final class WalShipping {
     private static final Logger LOG = LoggerFactory.getLogger(WalShipping.class);
 
     /** Longer than the pause between two jobs, and than a restart of the database. */
     private static final Duration LATE = Duration.ofMinutes(2);
+
+    /** How long after a return a new leader still searches the returned store. */
+    private static final Duration MAX_RETURN_AGE = Duration.ofDays(7);
 
     private final RaftClusterStateStore log;
     private final NodeRpcClients peers;
@@ -59,6 +70,14 @@ public final class WalShipping {
 
     /** Jobs that were cut off, and whose checkpoint is adopted if they had any. */
     private final Set<UUID> settled = ConcurrentHashMap.newKeySet();
+
+    /** The dedup domain that each job stores in. */
+    private final Map<UUID, UUID> domains = new ConcurrentHashMap<>();
+
+    /** The checkpoints that were found at returned sites, and have yet to arrive here. */
+    private final Map<Return, List<PieceHeader>> returned = new ConcurrentHashMap<>();
+
+    private record Return(UUID lineage, long lastIndex, UUID client) {}
 
     private volatile BooleanSupplier leads = () -> false;
     private volatile Instant leadsSince = Instant.MAX;
@@ -82,15 +101,17 @@ public final class WalShipping {
      *
      * @param stir keeps the node from resting while WAL is shipped
      */
-    public Runnable rounds(BooleanSupplier serves, Runnable stir) {
+    public Runnable rounds(
+            BooleanSupplier serves, Runnable stir, Consumer<Requests.Backup> startBackup) {
         leads = serves;
         leadsSince = clock.instant();
         progress.clear();
         settled.clear();
-        return () -> round(stir);
+        returned.clear();
+        return () -> round(stir, startBackup);
     }
 
-    private void round(Runnable stir) {
+    private void round(Runnable stir, Consumer<Requests.Backup> startBackup) {
         StateQueries lookup = StateQueries.in(log.state());
         ClusterState state = lookup.state();
         Set<UUID> newest = new HashSet<>();
@@ -105,10 +126,12 @@ public final class WalShipping {
                 stir.run();
                 WalJobRules rules = WalJobRules.of(state, client.id(), source);
                 rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
-                attempt(client.id(), () -> resume(lookup, client, source, rules));
+                attempt(client.id(), () -> resume(lookup, client, source, rules, startBackup));
+                attempt(client.id(), () -> adoptReturned(lookup, client, source));
             }
         }
         progress.keySet().retainAll(newest);
+        domains.keySet().retainAll(newest);
         settled.retainAll(newest);
     }
 
@@ -129,7 +152,7 @@ public final class WalShipping {
                 lookup.client(job.client())
                         .filter(c -> c.view().walSources().contains(WalJobRules.sourceOf(job)))
                         .isPresent();
-        if (!wanted || lookup.state().draining().isPresent()) {
+        if (!wanted || hasOldKeys(lookup, job) || lookup.state().draining().isPresent()) {
             jobs.cancel(job); // it stores what the server has, and ends as complete
         }
         Progress said = journal.brief(job.id()).progress();
@@ -143,6 +166,12 @@ public final class WalShipping {
                 clock.instant());
         List<ChunkId> pending = known.pending();
         Endpoint storage = job.job().pairs().getFirst().output().endpoint();
+        if (!domains.containsKey(job.id())) {
+            peers.piece(
+                            lookup.physical(JobPlanner.location(job.job())).endpoint(),
+                            WireCodec.chunkId(said.getCheckpoint()))
+                    .ifPresent(piece -> domains.put(job.id(), piece.header().domain()));
+        }
         Optional<Endpoint> other =
                 lookup.at(storage, lookup.state().epoch().site().peer())
                         .filter(there -> !lookup.now(storage).equals(Optional.of(there)));
@@ -160,28 +189,116 @@ public final class WalShipping {
         }
     }
 
-    private void resume(StateQueries lookup, Client client, String source, WalJobRules rules)
+    /** Whether the job's client has got new keys since the job began. A rotation replaces the key before it moves the client. */
+    private boolean hasOldKeys(StateQueries lookup, JobRecord job) {
+        UUID domain = domains.get(job.id());
+        return domain != null
+                && lookup.client(job.client())
+                        .filter(client -> !lookup.key(client).domain().equals(domain))
+                        .flatMap(client -> lookup.state().resource(client.id()))
+                        .filter(stored ->
+                                DedupDomainMoveSender.of(lookup, stored.resource()).isPresent())
+                        .isPresent();
+    }
+
+    /** Whether the newest job cannot be continued. A new leader learns that from the next one. */
+    private boolean needsBase(StateQueries lookup, WalJobRules rules) {
+        return rules.jobs().stream()
+                .filter(job -> job.state() != JobState.OPEN)
+                .limit(1)
+                .anyMatch(job -> {
+                    Outcome outcome =
+                            journal.heardEnd(job.id()) ? journal.brief(job.id()).outcome() : null;
+                    return hasOldKeys(lookup, job)
+                            || outcome != null && outcome.getTotals().getNeedsBaseBackup();
+                });
+    }
+
+    private Optional<JobRecord> unsettled(WalJobRules rules) {
+        return rules.cutOff().filter(job -> !settled.contains(job.id()));
+    }
+
+    private void adoptReturned(StateQueries lookup, Client client, String source)
+            throws IOException {
+        for (DivergenceReport report : recentReturns(lookup.state())) {
+            Return key = new Return(report.lineage(), report.lastIndex(), client.id());
+            List<PieceHeader> found = returned.get(key);
+            if (found == null) {
+                found =
+                        adopter.findReturned(
+                                lookup,
+                                report,
+                                client.id(),
+                                JobPlanner.location(plan(lookup, client, source)).endpoint());
+            }
+            List<PieceHeader> awaited = new ArrayList<>();
+            for (PieceHeader checkpoint : found) {
+                if (!adopter.adoptReturned(lookup, checkpoint)) {
+                    awaited.add(checkpoint);
+                }
+            }
+            returned.put(key, awaited);
+        }
+    }
+
+    /** None while the sites are apart, because a search would wait for the other one. */
+    private List<DivergenceReport> recentReturns(ClusterState state) {
+        return state.reports().stream()
+                .filter(_ -> state.repl().mode() == ReplicationStatus.Mode.SYNC)
+                .filter(report ->
+                        clock.millis() - report.timeMicros() / 1000 < MAX_RETURN_AGE.toMillis())
+                .toList();
+    }
+
+    private Job plan(StateQueries lookup, Client client, String source) {
+        UUID id = Uuid7.of(clock.millis(), new SecureRandom());
+        return JobPlanner.backup(lookup, client, source, id, JobPlanner.pieceFor(id));
+    }
+
+    private void resume(
+            StateQueries lookup,
+            Client client,
+            String source,
+            WalJobRules rules,
+            Consumer<Requests.Backup> startBackup)
             throws IOException {
         ClusterState state = lookup.state();
         if (state.draining().isPresent()) {
             return;
         }
-        Optional<JobRecord> cut = rules.cutOff().filter(job -> !settled.contains(job.id()));
+        Optional<JobRecord> cut = unsettled(rules);
         if (cut.isPresent()) {
             // A search of the store is spared where this leader has heard of no checkpoint since
             // the job began.
             if (cut.get().openedMicros() / 1000 <= leadsSince.toEpochMilli()
                     || progress.containsKey(cut.get().id())) {
-                adopter.adopt(lookup, cut.get());
+                adopter.adoptCutOff(lookup, cut.get());
             }
             settled.add(cut.get().id());
-        } else if (rules.isDue(state.epoch(), clock.instant())
-                && lookup.unbacked(client, state.epoch().site()).isEmpty()) {
-            UUID id = Uuid7.of(clock.millis(), new SecureRandom());
-            Job job = JobPlanner.backup(lookup, client, source, id, JobPlanner.pieceFor(id));
+            return;
+        }
+        if (lookup.unbacked(client, state.epoch().site()).isPresent()) {
+            return;
+        }
+        boolean needsBase = needsBase(lookup, rules);
+        if (needsBase
+                && rules.isOfActiveMachine(client.view(), state.epoch())
+                && rules.isBaseDue(clock.instant())) {
+            LOG.info(
+                    "Client {} gets a base backup, since {} cannot be continued",
+                    client.view().name(),
+                    source);
+            startBackup.accept(
+                    new Requests.Backup(
+                            client.view().name(), WalSource.baseOf(source), "full", null, false));
+        } else if (!(needsBase && rules.baseRuns())
+                && rules.isDue(state.epoch(), clock.instant())) {
+            Job job = plan(lookup, client, source);
             JobPlanner.requirePossible(lookup, client, job);
-            log.submit(new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL), id);
-            jobs.follow(id);
+            log.submit(
+                    new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL),
+                    job.id());
+            jobs.follow(job.id());
         }
     }
 
@@ -203,7 +320,8 @@ public final class WalShipping {
         Double stored = age(live, WalProgress::storedUntil, rules.coveredUntil(false));
         Optional<String> problem =
                 lookup.unbacked(client, lookup.state().epoch().site())
-                        .or(() -> rules.obstacle().filter(_ -> live.isEmpty()))
+                        .or(() ->
+                                live.isEmpty() ? obstacle(lookup, client, rules) : Optional.empty())
                         .or(() ->
                                 Optional.of("no job has stored any for minutes")
                                         .filter(_ -> stored != null && stored > LATE.toSeconds()));
@@ -211,7 +329,39 @@ public final class WalShipping {
                 WalSource.baseOf(source),
                 stored,
                 age(live, WalProgress::protectedUntil, rules.coveredUntil(true)),
-                problem.orElse(null));
+                problem.orElse(null),
+                leads.getAsBoolean() ? isListing(lookup.state(), client, rules) : null);
+    }
+
+    private boolean isListing(ClusterState state, Client client, WalJobRules rules) {
+        return unsettled(rules).isPresent()
+                || recentReturns(state).stream()
+                        .anyMatch(report ->
+                                !List.of()
+                                        .equals(
+                                                returned.get(
+                                                        new Return(
+                                                                report.lineage(),
+                                                                report.lastIndex(),
+                                                                client.id()))));
+    }
+
+    private Optional<String> obstacle(StateQueries lookup, Client client, WalJobRules rules) {
+        if (!needsBase(lookup, rules)) {
+            return rules.obstacle();
+        }
+        String next =
+                rules.baseRuns()
+                        ? ", which is running"
+                        : rules.isOfActiveMachine(client.view(), lookup.state().epoch())
+                                ? ", which starts by itself"
+                                : ". The newest one is of the client's other machine. Once this one has the right data: holdfast backup "
+                                        + client.view().name();
+        String why =
+                rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(lookup, job))
+                        ? "The client has new keys. WAL is shipped again after a new base backup"
+                        : rules.obstacle().orElse("It needs a new base backup");
+        return Optional.of(why + next);
     }
 
     private @Nullable Double age(

@@ -8,6 +8,9 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
@@ -20,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class WalJobRulesTest {
     private static final String SOURCE = "pgwal://main";
 
-    private final TestCluster cluster = TestCluster.create();
+    private TestCluster cluster = TestCluster.create();
     private final Random random = new Random(1);
 
     private WalJobRules rules() {
@@ -31,14 +34,27 @@ class WalJobRulesTest {
         return rules().isDue(cluster.state().epoch(), Instant.ofEpochMilli(cluster.now() / 1000));
     }
 
+    private boolean isBaseDue() {
+        return rules().isBaseDue(Instant.ofEpochMilli(cluster.now() / 1000));
+    }
+
     private JobRecord open() {
+        return open(SOURCE, WalSource.LEVEL);
+    }
+
+    private JobRecord openBase() {
+        cluster.pass(Duration.ofMillis(1));
+        return open(WalSource.baseOf(SOURCE), "full");
+    }
+
+    private JobRecord open(String source, String level) {
         UUID id = Uuid7.of(cluster.now() / 1000, random);
         var client = cluster.lookup().client(TestCluster.CRIT).orElseThrow();
         return cluster.open(
-                JobPlanner.backup(cluster.lookup(), client, SOURCE, id, JobPlanner.pieceFor(id)),
+                JobPlanner.backup(cluster.lookup(), client, source, id, JobPlanner.pieceFor(id)),
                 "backup",
                 client.id(),
-                WalSource.LEVEL);
+                level);
     }
 
     private void fail(JobRecord job) {
@@ -64,6 +80,49 @@ class WalJobRulesTest {
         assertThat(isDue()).isTrue();
         assertThat(rules().cutOff()).isEmpty();
         assertThat(cluster.state().backedMicros(TestCluster.CRIT)).isEmpty();
+    }
+
+    @Test
+    void aBreakGetsOneBaseBackupAndThenTheNextJob() {
+        cluster.complete(openBase());
+        cluster.complete(open());
+        cluster.pass(Duration.ofSeconds(1));
+        fail(open());
+        assertThat(isBaseDue()).isTrue();
+
+        JobRecord base = openBase();
+        assertThat(isBaseDue()).isFalse();
+        cluster.complete(base);
+
+        assertThat(isBaseDue()).isFalse();
+        assertThat(isDue()).isTrue();
+    }
+
+    @Test
+    void baseBackupsThatBringNoWalBecomeRare() {
+        for (int step = 0; step < 2 * 24 * 6; step++) {
+            cluster.pass(Duration.ofMinutes(10));
+            fail(open());
+            if (isBaseDue()) {
+                cluster.complete(openBase());
+            }
+        }
+
+        assertThat(rules().bases()).hasSizeBetween(7, 9);
+    }
+
+    @Test
+    void aStandInsFirstBaseBackupDoesNotStartByItself() {
+        ClientResource client = cluster.lookup().client(TestCluster.CRIT).orElseThrow().view();
+        cluster.complete(openBase());
+        assertThat(rules().isOfActiveMachine(client, TestCluster.FIRST)).isTrue();
+        Epoch atDr = new Epoch(2, Site.DR);
+        cluster = cluster.failover(atDr);
+        assertThat(rules().isOfActiveMachine(client, atDr)).isFalse();
+
+        cluster.complete(openBase());
+
+        assertThat(rules().isOfActiveMachine(client, atDr)).isTrue();
     }
 
     @Test

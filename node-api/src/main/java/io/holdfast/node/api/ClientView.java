@@ -76,12 +76,23 @@ public record ClientView(
      * @param storedSeconds the age of the newest moment that can be restored at the active site; absent: there is none
      * @param protectedSeconds the same at the other site; absent: none is known there
      * @param problem why no WAL is shipped now; absent while it is
+     * @param listing whether WAL of an interrupted job has yet to be listed as a backup; absent: not known
      */
     public record Wal(
             String source,
             @Nullable Double storedSeconds,
             @Nullable Double protectedSeconds,
-            @Nullable String problem) {
+            @Nullable String problem,
+            @Nullable Boolean listing) {
+        /** The constructor of release 0.3. */
+        public Wal(
+                String source,
+                @Nullable Double storedSeconds,
+                @Nullable Double protectedSeconds,
+                @Nullable String problem) {
+            this(source, storedSeconds, protectedSeconds, problem, null);
+        }
+
         /** For a table: {@code 4 s}. */
         public String brief() {
             if (storedSeconds == null) {
