@@ -7,6 +7,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Continuous WAL of Debian's PostgreSQL, through the loss of its agent and then of its site. Needs root. */
+/** Continuous WAL of Debian's PostgreSQL, through the loss of its agent, a restore, new keys, the loss of its site and a return. Needs root. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class WalShippingIT {
     private static final String SOURCE = "crit:pgbase://main";
@@ -103,10 +104,12 @@ class WalShippingIT {
     }
 
     private static void awaitProtected() throws Exception {
+        awaitSpared("protectedSeconds");
+    }
+
+    private static void awaitSpared(String field) throws Exception {
         Instant now = Instant.now();
-        cluster.await(
-                () -> spared("protectedSeconds"),
-                moment -> moment.filter(now::isBefore).isPresent());
+        cluster.await(() -> spared(field), moment -> moment.filter(now::isBefore).isPresent());
     }
 
     /** Restores the server, starts the copy, and asks it. */
@@ -224,8 +227,77 @@ class WalShippingIT {
                 .contains("{\"result\":\"LOADED\",\"source\":\"pgwal://main\"}");
     }
 
+    private static long baseBackups() throws Exception {
+        return cluster.holdfast.pieces().stream()
+                .filter(piece -> piece.dataPiece().equals("pgbase://main"))
+                .count();
+    }
+
     @Test
     @Order(5)
+    void aServerThatIsRestoredInPlaceGetsABaseBackupByItself() throws Exception {
+        long before = baseBackups();
+        Instant good = nextSecond();
+        insert("mistake");
+        awaitProtected();
+        cluster.sh("runuser -u postgres -- " + bin + "/pg_ctl stop -D pg/data; rm -r pg/data");
+        cluster.says(
+                0,
+                "restore",
+                SOURCE,
+                "--until",
+                good.toString(),
+                "--target",
+                "pgbase://" + home.resolve("data"));
+        Instant down = nextSecond();
+        serve("replaced", home.resolve("data"), home);
+        awaitProtected();
+        insert("later");
+
+        assertThat(baseBackups()).isEqualTo(before + 1);
+        assertThat(namesAt("latest")).isEqualTo("a c d e later");
+        assertThat(
+                        cluster.holdfast
+                                .say(
+                                        "restore",
+                                        SOURCE,
+                                        "--until",
+                                        down.toString(),
+                                        "--target",
+                                        "pgbase://" + home.resolve("gap"))
+                                .err())
+                .contains("has a gap between");
+    }
+
+    @Test
+    @Order(6)
+    void newKeysEndTheJobAndStartABaseBackup() throws Exception {
+        awaitProtected();
+        long before = baseBackups();
+        JobView running = walJobs().getFirst();
+        Path next = Files.writeString(cluster.folder.resolve("next"), "another long passphrase\n");
+
+        cluster.says(
+                0,
+                "key",
+                "rotate",
+                "--keep-ca",
+                "--yes",
+                "--passphrase-file",
+                cluster.passphrase.toString(),
+                "--new-passphrase-file",
+                next.toString());
+
+        assertThat(cluster.ended(running.id()).state()).isEqualTo(JobView.State.COMPLETE);
+        awaitProtected();
+        assertThat(baseBackups()).isEqualTo(before + 1);
+        assertThat(cluster.holdfast.jobs())
+                .filteredOn(job -> job.started().micros() > running.started().micros())
+                .noneMatch(job -> job.state() == JobView.State.FAILED);
+    }
+
+    @Test
+    @Order(7)
     void theLossOfTheSiteCostsNoMoreThanWasShown() throws Exception {
         cluster.processes.start(
                 "writer",
@@ -253,5 +325,36 @@ class WalShippingIT {
                 "RPO shown: %s; lost: %s%n",
                 Duration.between(shown, lost),
                 Duration.between(Instant.ofEpochMilli(Long.parseLong(last)), lost));
+    }
+
+    private static void bringLocalSiteBack() throws Exception {
+        cluster.launch.server("l1");
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        cluster.await(
+                cluster.holdfast::reconcile, report -> report.state().toString().equals("DONE"));
+    }
+
+    @Test
+    @Order(8)
+    void aReturnBringsTheWalThatOnlyTheLostSiteHad() throws Exception {
+        cluster.processes.discard(List.of("writer"));
+        bringLocalSiteBack();
+        cluster.launch.agent("crit-local");
+        cluster.holdfast.switchover("local");
+        awaitProtected();
+        cluster.processes.kill(List.of("d1"));
+        insert("unprotected");
+        awaitSpared("storedSeconds");
+        cluster.processes.kill(List.of("l1", "agent-crit-local"));
+        cluster.launch.server("d1");
+        cluster.awaitStatus(status -> status.role().equals("STANDBY"));
+        cluster.holdfast.say("failover", "--force", "--yes", "--reason", "test");
+        cluster.awaitStatus(status -> status.role().equals("ACTIVE"));
+        String query = "SELECT count(*) FROM t WHERE name = 'unprotected'";
+        assertThat(restored("latest", "?trusted", query)).isEqualTo("0");
+
+        bringLocalSiteBack();
+
+        assertThat(restored("latest", "?trusted", query)).isEqualTo("1");
     }
 }

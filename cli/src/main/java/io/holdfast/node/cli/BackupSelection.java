@@ -334,7 +334,8 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
 
     static List<BackupSelection> having(Stream<PieceView> backups, String meant) {
         String path = pathOf(meant);
-        return backups.filter(BackupSelection::exists)
+        return (WalSource.isWal(meant) ? backups.sorted(WalBackupSelector.NEWEST_FIRST) : backups)
+                .filter(BackupSelection::exists)
                 .filter(p -> !WalSource.isType(p.type()) || WalSource.isWal(meant))
                 .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
                 .flatMap(p -> below(p.root(), path).map(b -> new BackupSelection(p, b)).stream())

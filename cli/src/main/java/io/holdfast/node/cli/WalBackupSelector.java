@@ -1,23 +1,34 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Finds the shipped WAL that covers a point in time. What a running job has stored becomes a backup when the job ends. */
 final class WalBackupSelector {
+    /** Backups of one job share their time; see {@link WalSource#BY_EXTENT}. */
+    static final Comparator<PieceView> NEWEST_FIRST =
+            Comparator.comparingLong((PieceView piece) -> piece.backupTime().micros())
+                    .thenComparingLong(PieceView::sizeBytes)
+                    .thenComparing(piece -> WalSource.coveredUntil(piece.optional()))
+                    .reversed();
+
     /** A job whose agent is gone ends 25 s after it was told to. */
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    /** For the leader to catalogue the last checkpoint of such a job. */
+    /** The time for a leader of 0.3, which does not report it, to list the last checkpoint of such a job. */
     private static final Duration ADOPTION = Duration.ofSeconds(10);
 
     private static final Duration POLL = Duration.ofMillis(300);
@@ -54,12 +65,83 @@ final class WalBackupSelector {
         return all().stream().findFirst();
     }
 
-    /** The earliest moment of all listed backups. */
-    Optional<Instant> earliest() {
-        return all().stream()
-                .flatMap(backup -> coverage(backup).stream())
-                .map(WalSource.Coverage::from)
-                .min(Instant::compareTo);
+    /** Why no listed WAL has a moment, and which moments are nearest; empty if there is no WAL. */
+    Optional<String> describeGap(Instant moment) {
+        List<WalSource.Coverage> spans =
+                all().stream().flatMap(backup -> coverage(backup).stream()).toList();
+        Optional<String> ends =
+                spans.stream()
+                        .map(WalSource.Coverage::until)
+                        .filter(moment::isAfter)
+                        .max(Instant::compareTo)
+                        .map(Moment::at)
+                        .map(CliFormat::time);
+        Optional<String> begins =
+                spans.stream()
+                        .map(WalSource.Coverage::from)
+                        .filter(moment::isBefore)
+                        .min(Instant::compareTo)
+                        .map(Moment::at)
+                        .map(CliFormat::time);
+        return ends.map(end ->
+                        begins.map(next -> "has a gap between " + end + " and " + next)
+                                .orElse("ends at " + end))
+                .or(() -> begins.map(first -> "restores nothing before " + first))
+                .map(what -> "The stored WAL of " + WalSource.baseOf(source) + " " + what);
+    }
+
+    /** The later of the newest WAL and the newest base backup. WAL is later if it passes through the end of that backup. */
+    BackupSelection later(BackupSelection wal, BackupSelection base) {
+        DumpNotes baseNotes = DumpNotes.of(cluster, base);
+        List<String> passed = DumpNotes.of(cluster, wal).backupEnds();
+        Instant walEnd = WalSource.coveredUntil(wal.piece().optional());
+        if (baseNotes.backupEnds().isEmpty() || passed.isEmpty()) {
+            // Release 0.3 noted no ends, so the times decide.
+            Moment began = base.piece().backupTime();
+            return wal.piece().backupTime().micros() >= began.micros()
+                            || !walEnd.isBefore(instant(began))
+                    ? wal
+                    : base;
+        }
+        if (passed.containsAll(baseNotes.backupEnds())) {
+            return wal;
+        }
+        Instant baseEnd = baseNotes.taken().orElse(Instant.MIN);
+        List<BackupSelection> afterBase =
+                all().stream()
+                        .filter(one ->
+                                !WalSource.coveredUntil(one.piece().optional()).isBefore(baseEnd))
+                        .toList();
+        if (afterBase.isEmpty()) {
+            return base;
+        }
+        BackupSelection other =
+                afterBase.stream()
+                        .filter(one ->
+                                DumpNotes.of(cluster, one)
+                                        .backupEnds()
+                                        .containsAll(baseNotes.backupEnds()))
+                        .findFirst()
+                        .orElse(base);
+        throw new CliException(
+                ExitCode.FAILED,
+                "%s has two histories, as when a client and its stand-in have both run it; nothing was restored. Backup %s has that of the newest base backup, of %s. Backup %s has the other one, until %s."
+                        .formatted(
+                                WalSource.baseOf(source),
+                                other.piece().piece(),
+                                CliFormat.time(base.piece().backupTime()),
+                                wal.piece().piece(),
+                                CliFormat.time(Moment.at(walEnd))),
+                "Give the id of the right one in place of the client and its source.");
+    }
+
+    /** What the leader says of the shipping; empty if it is turned off. */
+    Optional<ClientView.Wal> state() {
+        return cluster.read(api -> api.clients()).stream()
+                .filter(view -> view.id().equals(client))
+                .flatMap(view -> Stream.ofNullable(view.wal()).flatMap(List::stream))
+                .filter(wal -> WalSource.of(wal.source()).equals(source))
+                .findFirst();
     }
 
     private List<BackupSelection> all() {
@@ -128,8 +210,21 @@ final class WalBackupSelector {
 
     private void awaitAdoption(JobView job) throws InterruptedException {
         long began = System.nanoTime();
+        Optional<Boolean> listing = state().map(ClientView.Wal::listing);
+        while (listing.orElse(false)) {
+            if (System.nanoTime() - began > PATIENCE.toNanos()) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "The WAL of an interrupted job is not listed yet; nothing was restored.",
+                        "See whether the storage answers: holdfast status. To do without that WAL, name a backup by its id.");
+            }
+            Thread.sleep(POLL);
+            listing = state().map(ClientView.Wal::listing);
+        }
         boolean mayFollow =
-                job.ended() != null && instant(job.ended()).isAfter(Instant.now().minusSeconds(60));
+                listing.isEmpty()
+                        && job.ended() != null
+                        && instant(job.ended()).isAfter(Instant.now().minusSeconds(60));
         while (mayFollow
                 && newest().filter(b -> b.piece().backupTime().micros() >= job.started().micros())
                         .isEmpty()

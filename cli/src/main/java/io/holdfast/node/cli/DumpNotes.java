@@ -1,0 +1,55 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Requests;
+import io.holdfast.standard.WalSource;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The notes of a database's dump, which are the names of empty files.
+ *
+ * @param names none if the dump has failed, or no agent lists it
+ */
+record DumpNotes(List<String> names) {
+    private static final Pattern TAKEN = Pattern.compile("taken=([0-9T:-]{19}Z)");
+
+    static DumpNotes of(ClusterClient cluster, BackupSelection dump) {
+        var listing = new Requests.Listing(dump.piece().piece(), dump.path(), false, null, null);
+        try {
+            return new DumpNotes(
+                    cluster.read(api -> api.ls(listing)).stream()
+                            .map(entry -> entry.path().substring(entry.path().lastIndexOf('/') + 1))
+                            .toList());
+        } catch (ApiException | CliException e) {
+            return new DumpNotes(List.of()); // the agent that restores checks the moment, too
+        }
+    }
+
+    /** When the dump ended, by its server's clock. */
+    Optional<Instant> taken() {
+        try {
+            return names.stream()
+                    .map(TAKEN::matcher)
+                    .filter(Matcher::matches)
+                    .map(found -> Instant.parse(found.group(1)))
+                    .findFirst();
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** See {@link WalSource#BACKUP_END}. */
+    List<String> backupEnds() {
+        return names.stream().filter(name -> name.startsWith(WalSource.BACKUP_END)).toList();
+    }
+
+    /** False if it is known to lack the archived logs since the dump before. */
+    boolean mayHaveLogs() {
+        return names.isEmpty() || names.contains("before");
+    }
+}
