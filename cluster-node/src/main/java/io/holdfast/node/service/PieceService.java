@@ -58,6 +58,7 @@ final class PieceService {
     private final NodeRpcClients peers;
     private final DrProtectionRecorder marker;
     private final StatusService status;
+    private final FrameFetcher frameFetcher;
 
     /** @param record the cluster state; throws while this node has none */
     PieceService(
@@ -69,6 +70,7 @@ final class PieceService {
         this.peers = peers;
         this.marker = marker;
         this.status = status;
+        this.frameFetcher = new FrameFetcher(peers::storage);
     }
 
     /** Newest first. */
@@ -145,9 +147,10 @@ final class PieceService {
     PieceApi.FrameList frames(PieceApi.FrameRequest request) {
         List<ChunkId> ids = FrameFetcher.ids(request.ids());
         StateQueries lookup = record.get();
-        Endpoint storage = storageOf(lookup, row(lookup, request.piece()));
+        CatalogRow row = row(lookup, request.piece());
+        Endpoint storage = storageOf(lookup, row);
         try {
-            return FrameFetcher.fetch(peers.storage(storage), ids);
+            return frameFetcher.fetch(storage, row.header(), ids);
         } catch (RemoteException e) {
             throw unavailable(
                     "Storage " + storage + JobPlanner.keptOnly(lookup, request.piece()), e);

@@ -100,6 +100,24 @@ public final class JobTickets {
                 "The order has no ticket for a storage", "Run the job again, from a node");
     }
 
+    /** A ticket by which a node limits its own session to one piece. It needs no signature, because it only takes rights away. */
+    public static Ticket limitedTo(ByteString pieceHeader) {
+        return Ticket.newBuilder()
+                .setBody(TicketBody.newBuilder().setPieces(pieceHeader).build().toByteString())
+                .build();
+    }
+
+    /** Reads {@link #limitedTo}, and nothing else of a ticket. An empty ticket names no piece. */
+    public static TicketBody limitOf(Ticket ticket) {
+        try {
+            return TicketBody.newBuilder()
+                    .setPieces(TicketBody.parseFrom(ticket.getBody()).getPieces())
+                    .build();
+        } catch (InvalidProtocolBufferException e) {
+            throw RpcErrors.refused("The session's ticket cannot be read", "Correct the sender");
+        }
+    }
+
     /**
      * Judges the ticket of an agent that opens a session, and obeys the epoch in it.
      *

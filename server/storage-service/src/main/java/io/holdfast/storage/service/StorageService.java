@@ -69,6 +69,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -510,7 +511,15 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         // Also without a map: who restores so is given the chunks of the other members by this one.
         boolean pooled = !ticket.getPool().isEmpty() || store.pooling().isPooled();
         if (purpose == Purpose.REPLICATE) {
-            return SessionScopedStore.whole(store, session);
+            return pieces.isEmpty()
+                    ? SessionScopedStore.whole(store, session)
+                    : SessionScopedStore.reading(
+                            store,
+                            session,
+                            pieces,
+                            true,
+                            budgets.of(PeerIdentity.current()),
+                            pooled ? Optional.of(new ReentrantLock()) : Optional.empty());
         }
         ClientBudget budget = budgets.of(ticket.getAgent());
         Optional<Lock> pool =
@@ -548,7 +557,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                     }
                     case REPLICATE -> {
                         PeerIdentity.currentIn(STORAGES, "a session to REPLICATE");
-                        yield TicketBody.getDefaultInstance();
+                        yield JobTickets.limitOf(request.getTicket());
                     }
                     case PURPOSE_UNSPECIFIED, UNRECOGNIZED ->
                             throw RpcErrors.refused(
