@@ -40,7 +40,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -538,7 +538,7 @@ final class ClusterClient implements AutoCloseable {
 
     /** Whether a node was reached, and one of the two did not accept the other's certificate. */
     private static boolean isDistrust(ApiException e) {
-        return e.getCause() instanceof SSLException;
+        return e.getCause() instanceof SSLHandshakeException;
     }
 
     /**

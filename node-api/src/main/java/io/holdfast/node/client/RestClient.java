@@ -33,7 +33,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.GZIPInputStream;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -271,7 +271,8 @@ public final class RestClient {
                     "Cannot connect to node " + node + " (" + why + "); nothing was done.",
                     "Check that it runs: holdfast status.",
                     e);
-        } catch (SSLException e) {
+        } catch (SSLHandshakeException e) {
+            // Any later TLS error may come after the node has done the request.
             throw problem(
                     ApiException.Kind.UNAVAILABLE,
                     "Node "

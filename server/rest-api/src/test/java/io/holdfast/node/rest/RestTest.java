@@ -24,6 +24,7 @@ import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -35,8 +36,12 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
@@ -101,6 +106,39 @@ class RestTest {
                             .method(method, HttpRequest.BodyPublishers.ofString(body))
                             .build(),
                     HttpResponse.BodyHandlers.ofString());
+        }
+    }
+
+    @Test
+    void aTlsErrorAfterTheRequestLeavesAWriteUnknown() throws Exception {
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                ExecutorService threads = Executors.newSingleThreadExecutor()) {
+            Future<Integer> received =
+                    threads.submit(() -> {
+                        try (Socket plain = listener.accept()) {
+                            Socket tls =
+                                    PKI.of("node", "l1")
+                                            .sslContext(Set.of("operator"))
+                                            .getSocketFactory()
+                                            .createSocket(plain, null, true);
+                            int first = tls.getInputStream().read();
+                            plain.getOutputStream()
+                                    .write(Arrays.copyOf(new byte[] {23, 3, 3, 0, 32}, 37));
+                            plain.getInputStream().transferTo(OutputStream.nullOutputStream());
+                            return first;
+                        }
+                    });
+            TlsMaterial ada = PKI.of("operator", "ada");
+            NodeApi api =
+                    RestClient.of(
+                                    TlsIdentity.pool(ada),
+                                    new TlsIdentity(ada),
+                                    Endpoint.of("127.0.0.1", listener.getLocalPort()))
+                            .api();
+
+            assertThatThrownBy(() -> api.cancelJob(FakeNodeApi.JOB))
+                    .hasMessageContaining("may or may not have been done");
+            assertThat(received.get()).isEqualTo('P');
         }
     }
 
