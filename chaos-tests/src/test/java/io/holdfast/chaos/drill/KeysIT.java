@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +33,40 @@ class KeysIT {
     private SmallCluster cluster;
     private Path home;
     private TreeDigest tree;
+
+    @Test
+    void aRetiredKeyCannotBeRemovedBeforeTheRotationHasMovedItsClients() throws Exception {
+        try (SmallCluster small = SmallCluster.oneSite(163)) {
+            Path next =
+                    Files.writeString(small.folder.resolve("next"), "another long passphrase\n");
+            // Between its two steps, the rotation saves a file there.
+            small.sh("chattr +i cluster/operator/identity");
+            try {
+                small.says(
+                        1,
+                        "key",
+                        "rotate",
+                        "--keep-ca",
+                        "--yes",
+                        "--passphrase-file",
+                        small.passphrase.toString(),
+                        "--new-passphrase-file",
+                        next.toString());
+            } finally {
+                small.sh("chattr -i cluster/operator/identity");
+            }
+            String retired =
+                    Pattern.compile("main-key-retired-\\w+")
+                            .matcher(small.says(0, "key", "list"))
+                            .results()
+                            .findFirst()
+                            .orElseThrow()
+                            .group();
+
+            assertThat(small.holdfast.say("key", "remove", retired).err())
+                    .contains("client 'crit' had it");
+        }
+    }
 
     @Test
     void oldBackupsOpenWithTheNewPassphraseAlone() throws Exception {

@@ -12,6 +12,7 @@ import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainKeyRules;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.KeyringSlots;
+import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.resourcefile.EditableResourceType;
@@ -323,7 +324,8 @@ final class ResourceService {
         }
         UUID domain = DomainKeyResource.of(key).domain();
         for (VersionedResource client : log.state().resources(Resource.Type.CLIENT)) {
-            if (DedupDomainMoveFields.hasLeft(client.resource(), domain)) {
+            if (DedupDomainMoveFields.hasLeft(client.resource(), domain)
+                    || mayAwaitRotation(client.resource(), key)) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "Refused: key '%s' cannot be removed: client '%s' had it, and needs it for its older backups and for a new enrolment"
@@ -331,6 +333,18 @@ final class ResourceService {
                         "Keep the key as long as that client exists");
             }
         }
+    }
+
+    /** A rotation retires a key first. Only when it moves a client does it note that the client had that key. */
+    private boolean mayAwaitRotation(Resource client, Resource retired) {
+        return BackupFreshness.addedMicros(client.id()) <= BackupFreshness.addedMicros(retired.id())
+                && RetiredDomainKeys.successor(retired)
+                        .flatMap(id -> stored(log.state(), id))
+                        .map(DomainKeyResource::of)
+                        .filter(next ->
+                                next.name().equals(ClientResource.of(client).domainKey())
+                                        || DedupDomainMoveFields.hasLeft(client, next.domain()))
+                        .isPresent();
     }
 
     /** The cluster state forgets old jobs; the catalogs know all pieces. */

@@ -5,6 +5,7 @@ import io.holdfast.standard.Resource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -35,13 +36,18 @@ public final class RetiredDomainKeys {
         return key.optional().containsKey(SUCCESSOR);
     }
 
+    /** The id of the key that a retired one was copied from. */
+    public static Optional<UUID> successor(Resource key) {
+        return Optional.ofNullable(key.optional().get(SUCCESSOR)).map(UUID::fromString);
+    }
+
     /** The domains that each key has had before, by the id of its resource. */
     public static Map<UUID, List<UUID>> domainsBySuccessor(Collection<Resource> keys) {
         return keys.stream()
                 .filter(RetiredDomainKeys::isRetired)
                 .collect(
                         Collectors.groupingBy(
-                                key -> UUID.fromString(key.optional().get(SUCCESSOR)),
+                                key -> successor(key).orElseThrow(),
                                 Collectors.mapping(
                                         key -> DomainKeyResource.of(key).domain(),
                                         Collectors.toList())));
