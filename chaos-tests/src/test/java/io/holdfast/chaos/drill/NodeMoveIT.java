@@ -25,7 +25,13 @@ class NodeMoveIT {
             assertThat(move(c, 3, "l1", c.local(50))).contains("Stop the node first");
             c.processes.kill(List.of("l1"));
             String key = Files.readString(node(c, "l1").resolve("identity/key.pem"));
-            assertThat(move(c, 0, "l1", c.local(50))).contains("\"rest\": \"" + c.local(50));
+            Path raft = node(c, "l1").resolve("data/raft");
+            c.sh("mount --bind " + raft + " " + raft);
+            try {
+                assertThat(move(c, 0, "l1", c.local(50))).contains("\"rest\": \"" + c.local(50));
+            } finally {
+                c.sh("umount " + raft);
+            }
             assertThat(move(c, 0, "l1", c.local(50))).contains("already");
             c.launch.server("l1");
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);

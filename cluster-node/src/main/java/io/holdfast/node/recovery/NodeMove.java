@@ -11,6 +11,7 @@ import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.config.NodeYamlEditor;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.RaftFolderArchiver;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.node.site.PostRecoveryFailover;
 import io.holdfast.replication.raft.PromotionEligibilityTracker;
@@ -38,7 +39,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
@@ -298,10 +298,7 @@ final class NodeMove {
 
     private void setRaftAside() throws IOException {
         if (Files.exists(raft)) {
-            Files.move(
-                    raft,
-                    raft.resolveSibling("raft-before-move-" + clock.millis()),
-                    StandardCopyOption.ATOMIC_MOVE);
+            var _ = RaftFolderArchiver.setAside(raft, "raft-before-move-" + clock.millis());
         }
         var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
     }

@@ -73,6 +73,10 @@ class NodeMoveTest {
                         node.mbr(), node.identity(), MbrNodeBootstrap.read(lost.mbr).cluster())
                 .close();
 
+        Path raft = node.data().resolve("raft");
+        Files.createSymbolicLink(raft, Files.move(raft, folder.resolve("fast-disk")));
+        String incarnation = Files.readString(raft.resolve("incarnation"));
+
         for (String bad : List.of("0.0.0.0", "127.61.1.51:8443")) {
             assertThat(move(lost, bad).exit()).as(bad).isEqualTo(ExitCode.USAGE);
         }
@@ -91,6 +95,8 @@ class NodeMoveTest {
 
         assertThat(again.exit()).as("%s", again).isZero();
         assertThat(node.moveFile()).doesNotExist();
+        assertThat(raft).isSymbolicLink();
+        assertThat(raft.resolve("incarnation")).content().isNotEqualTo(incarnation);
         assertThat(NodeConfig.load(file).listen().host()).isEqualTo("127.61.1.51");
         Mbr mbr = MbrNodeBootstrap.read(node.mbr());
         assertThat(mbr.node("l1").orElseThrow().formerHosts())

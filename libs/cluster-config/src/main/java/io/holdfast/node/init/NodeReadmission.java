@@ -65,7 +65,10 @@ public final class NodeReadmission {
         Optional<SiteRoleFile> before = role(config);
         if (before.isEmpty()) {
             setAside(config.roleFile());
-            setAside(config.data().resolve("raft"));
+            Path raft = config.data().resolve("raft");
+            if (Files.exists(raft)) {
+                aside.add(RaftFolderArchiver.setAside(raft, asideName(raft)));
+            }
         }
         SiteRoleFile role =
                 before.map(r -> new SiteRoleFile("FENCED", r.epoch(), r.lineage()))
@@ -89,9 +92,13 @@ public final class NodeReadmission {
         }
     }
 
+    private String asideName(Path path) {
+        return "lost-" + timeMillis + "-" + path.getFileName();
+    }
+
     private void setAside(Path path) throws IOException {
         if (Files.exists(path)) {
-            Path to = path.resolveSibling("lost-" + timeMillis + "-" + path.getFileName());
+            Path to = path.resolveSibling(asideName(path));
             Files.move(path, to);
             aside.add(to);
         }
