@@ -2,9 +2,12 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Site;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,6 +28,9 @@ import picocli.CommandLine.Option;
             "         holdfast switchover --to dr --drain 10s --barrier 5m"
         })
 final class SwitchoverCommand extends ApiCommand {
+    private static final Duration MAX_API_WAIT = Duration.ofMinutes(1);
+    private static final Duration POLL = Duration.ofMillis(200);
+
     @Option(names = "--to", required = true, paramLabel = "SITE", description = "local or dr.")
     private String to = "";
 
@@ -87,7 +93,26 @@ final class SwitchoverCommand extends ApiCommand {
                 cluster.write(api ->
                         steps.tellDuring(
                                 api, () -> api.switchover(request), SwitchoverView::steps));
+        awaitApi(cluster, site, output);
         output.result(view, FailoverPrinter.show(view));
         return ExitCode.DONE;
+    }
+
+    /** A node that has just started can take over before it has opened its API. */
+    private static void awaitApi(ClusterClient cluster, Site site, CommandOutput output) {
+        List<OperatorContext.Node> nodes =
+                cluster.context().nodes().stream().filter(node -> node.site() == site).toList();
+        long began = System.nanoTime();
+        while (!nodes.isEmpty()
+                && cluster.look(nodes).stream().noneMatch(ClusterClient.NodeHealth::answered)) {
+            if (System.nanoTime() - began > MAX_API_WAIT.toNanos()) {
+                output.note(
+                        "Site "
+                                + site.word()
+                                + " is active, but its API does not answer here. See: holdfast status");
+                return;
+            }
+            LockSupport.parkNanos(POLL.toNanos());
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -51,8 +52,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -96,6 +99,18 @@ class CommandTest {
         return holdfast(all.toArray(String[]::new));
     }
 
+    private static RestServer serve(String node, int port) throws IOException {
+        return RestServer.start(
+                "127.0.0.1",
+                port,
+                TlsMaterial.load(cluster.resolve("nodes/" + node + "/identity")),
+                node.equals("l1") ? LOCAL : DR,
+                (_, _, _) -> {},
+                (_, _) -> {},
+                InstantSource.system(),
+                PortalSessionResolver.NONE);
+    }
+
     @BeforeAll
     static void start() throws IOException {
         cluster = temp.resolve("cluster");
@@ -111,16 +126,7 @@ class CommandTest {
         assertThat(init.code()).as(init.err()).isZero();
         String text = Files.readString(ClusterFolderLayout.context(cluster));
         for (String node : List.of("l1", "d1")) {
-            RestServer server =
-                    RestServer.start(
-                            "127.0.0.1",
-                            0,
-                            TlsMaterial.load(cluster.resolve("nodes/" + node + "/identity")),
-                            node.equals("l1") ? LOCAL : DR,
-                            (_, _, _) -> {},
-                            (_, _) -> {},
-                            InstantSource.system(),
-                            PortalSessionResolver.NONE);
+            RestServer server = serve(node, 0);
             SERVERS.add(server);
             text =
                     text.replace(
@@ -762,6 +768,26 @@ class CommandTest {
                     .containsOnlyOnce("promise ...");
             assertThat(out).hasToString(machine ? json : quick);
         }
+    }
+
+    @Test
+    void aSwitchoverReturnsOnlyWhenTheNewSiteAnswers() throws Exception {
+        int port = SERVERS.get(1).port();
+        SERVERS.get(1).close();
+        CountDownLatch switched = new CountDownLatch(1);
+        LOCAL.meanwhile = switched::countDown;
+        var command =
+                CompletableFuture.supplyAsync(() -> asked("switchover", "--to", "dr", "--yes"));
+        try {
+            switched.await();
+            assertThatThrownBy(() -> command.get(2, TimeUnit.SECONDS))
+                    .isInstanceOf(TimeoutException.class);
+        } finally {
+            SERVERS.set(1, serve("d1", port));
+        }
+
+        assertThat(command.get().code()).isZero();
+        assertThat(command.get().err()).doesNotContain("does not answer");
     }
 
     @Test
