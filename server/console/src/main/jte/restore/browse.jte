@@ -8,7 +8,7 @@
 @param ConsoleRequest visit
 @param RestoreBrowsePage model
 @template.kit.page(visit = visit, title = "Restore", content = @`
-  !{var piece = model.piece();}
+  !{var piece = model.piece(); boolean offersDownload = model.via().isEmpty() && model.downloadable();}
   @template.restore.head(visit, piece.clientName() + ", as it was on " + PageFormat.date(piece.backupTime()), java.util.List.of("/restore"))
   @template.kit.silent(model.silent())
   @if(!RestorePointChoices.isWhole(piece))
@@ -31,12 +31,17 @@
       @else
         <form action="/restore/where" class="stack">
           @if(model.isFile())@template.restore.file(visit, model)@else@template.restore.folder(visit, model)@endif
-          <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="/restore">Back</a></div>
+          <div class="row"><button class="btn primary">Continue</button>
+            <%-- The token is the button's value, so that Continue does not put it into an address. --%>
+            @if(offersDownload && model.isFile())<button class="btn" formmethod="post" formaction="/restore/download" name="csrf" value="${visit.csrf()}">Download</button>@endif
+            <a class="btn quiet" href="/restore">Back</a></div>
         </form>
-        @if(model.via().isEmpty() && model.downloadable())
-          <form method="post" action="/restore/download" class="stack">@template.kit.csrf(visit)@template.restore.carried(piece.piece(), "path", RestoreSelection.below(piece.root(), model.path()), "")
-            <div class="row"><button class="btn">${model.isFile() ? "Download" : "Download this folder as zip"}</button></div>
-            <p class="note">From the backup of ${PageFormat.exact(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p></form>
+        @if(offersDownload)
+          @if(!model.isFile())
+            <form method="post" action="/restore/download" class="row">@template.kit.csrf(visit)@template.restore.carried(piece.piece(), "folder", model.path(), "")
+              <button class="btn">Download this folder as zip</button></form>
+          @endif
+          <p class="note">${model.isFile() ? "Download gives the chosen version" : "From the backup of " + PageFormat.exact(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p>
         @elseif(model.via().isEmpty())
           <p class="note">Downloads are off for ${piece.clientName()}. An administrator can <a href="${PageLinks.to("/do/downloads", "0", "on", "1", piece.clientName())}">turn them on</a>.</p>
         @endif

@@ -118,6 +118,16 @@ class ConsoleIT extends ConsoleFixture {
         browser.look("changes");
         browser.press("new");
         assertThat(browser.download("Download").path()).hasContent("added");
+
+        String filePage = browser.page.url();
+        Files.writeString(temp.resolve("srv/new " + MARKUP), "changed");
+        browser.open("/clients/db1");
+        browser.press("Back up now");
+        browser.await("was copied to both sites");
+        browser.page.navigate(filePage);
+        browser.page.locator("label.choice:has-text(', 7 B') input").check();
+        browser.look("download-version");
+        assertThat(browser.download("Download").path()).hasContent("changed");
     }
 
     private void restore(String name) throws IOException {

@@ -32,12 +32,12 @@ public final class DownloadResponse extends InputStream {
         this.id = id;
     }
 
-    /** Whether a page offers downloads of this backup. A node of 0.2 has none. */
+    /** Whether a page offers downloads of this backup. A node of 0.2 has none. If no node answers it does, and the attempt says why. */
     public static boolean isOffered(BrowseApi api, UUID piece) {
         try {
             return api.downloadable(piece).allowed();
         } catch (ApiException e) {
-            return false;
+            return e.kind() == ApiException.Kind.UNAVAILABLE;
         }
     }
 

@@ -91,7 +91,11 @@ class RestorePageController {
     @Post("/restore/download")
     HttpResponse<?> download(ConsoleRequest visit) {
         var _ = RestorableClients.of(visit);
-        return DownloadResponse.of(visit.api(), id(visit, "piece"), visit.field("path"));
+        RestoreSelection chosen = selection(visit);
+        return DownloadResponse.of(
+                visit.api(),
+                chosen.piece().piece(),
+                RestoreSelection.below(chosen.piece().root(), chosen.path()));
     }
 
     @Get("/restore/last-clean")
