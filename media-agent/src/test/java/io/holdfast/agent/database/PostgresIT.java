@@ -171,9 +171,12 @@ class PostgresIT extends DatabaseServers {
                 .contains("role wordy");
 
         assertThat(client.restore(backup, "postgres://back").logOf(LogLine.Level.WARNING))
-                .singleElement()
-                .asString()
-                .contains("setting is not restored", "ISOLATION");
+                .map(Object::toString)
+                .satisfiesExactly(
+                        omission -> assertThat(omission).contains("role wordy"),
+                        skipped ->
+                                assertThat(skipped)
+                                        .contains("setting is not restored", "ISOLATION"));
         assertThat(settingsOf("back")).isEqualTo("{work_mem=7MB}");
         pg("postgres", "DROP DATABASE shared; DROP DATABASE back; DROP ROLE odd, wordy");
     }

@@ -1,7 +1,9 @@
 package io.holdfast.agent.database;
 
+import com.google.common.collect.Lists;
 import io.holdfast.agent.piece.JobMonitor;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Formats any number of database or table names for a message. */
 final class NameListFormat {
@@ -22,10 +24,16 @@ final class NameListFormat {
      * @param sentence has one {@code %s} for the names
      */
     static void warn(JobMonitor monitor, String sentence, List<String> names) {
-        for (int i = 0; i < names.size(); i += IN_A_LINE) {
-            monitor.warn(
-                    sentence.formatted(
-                            some(names.subList(i, Math.min(i + IN_A_LINE, names.size())))));
-        }
+        lines(sentence, names).forEach(monitor::warn);
+    }
+
+    /** As {@link #warn}, of things that a backup lacks. Each restore repeats it. */
+    static void lacks(JobMonitor monitor, String sentence, List<String> names) {
+        lines(sentence, names).forEach(monitor::lacks);
+    }
+
+    private static Stream<String> lines(String sentence, List<String> names) {
+        return Lists.partition(names, IN_A_LINE).stream()
+                .map(part -> sentence.formatted(some(part)));
     }
 }

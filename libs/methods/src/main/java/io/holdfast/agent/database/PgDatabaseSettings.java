@@ -118,7 +118,7 @@ final class PgDatabaseSettings {
                 key -> definition.optional(key).ifPresent(value -> dump.note(key, value.string())));
         for (String role :
                 postgres.sql(monitor, query(ROLES_LEFT_OUT, database)).lines().toList()) {
-            monitor.warn(
+            monitor.lacks(
                     "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
                             .formatted(role, role, PgClientRunner.quoted(database)));
         }

@@ -72,7 +72,7 @@ final class PgDumpArchive {
                             .formatted(version, postgres.version(), postgres.server().file()));
         }
         if (!postgres.isSuperuser(monitor)) {
-            NameListFormat.warn(
+            NameListFormat.lacks(
                     monitor,
                     "This backup lacks subscription %s: only a superuser can dump subscriptions",
                     new PgDatabaseAdmin(postgres, database).subscriptions(monitor));

@@ -45,7 +45,7 @@ final class PgExternalConfigFiles {
         try {
             files = postgres.sql(monitor, FILES);
         } catch (JobFailed e) {
-            monitor.warn(
+            monitor.lacks(
                     "The server's configuration outside its data folder is not in this backup. Add its folder as a source. "
                             + e.getMessage());
             return;

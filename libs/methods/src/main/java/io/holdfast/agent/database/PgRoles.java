@@ -102,7 +102,7 @@ final class PgRoles {
                 Json.strings(roles.list().stream().map(role -> role.string("name")).toList())
                         .print()
                         .getBytes(UTF_8));
-        NameListFormat.warn(
+        NameListFormat.lacks(
                 dump.monitor(),
                 "The server-wide settings of these roles are skipped, as they have more than 64 KiB: %s",
                 roles.list().stream()
