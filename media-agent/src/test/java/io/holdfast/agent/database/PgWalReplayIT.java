@@ -202,7 +202,7 @@ class PgWalReplayIT extends WalServers {
                                                 base,
                                                 target(server, "small"),
                                                 order -> order.setDryRun(true))))
-                        .contains("1 MB free");
+                        .contains("1048576 bytes free");
             } finally {
                 client.sh("umount small");
             }

@@ -1,21 +1,18 @@
 package io.holdfast.agent.database;
 
+import io.holdfast.agent.files.FreeSpaceCheck;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
@@ -26,9 +23,6 @@ final class PgBaseRestore {
 
     /** The parameter that names the library of an extension which replays WAL records of its own. */
     static final String PRELOAD = "preload";
-
-    /** These file systems may compress, so their free space does not say what fits. */
-    private static final Set<String> COMPRESSING = Set.of("zfs", "btrfs");
 
     private final Identifier output;
     private final StoredDump stored;
@@ -109,20 +103,18 @@ final class PgBaseRestore {
 
     /** Refuses if this machine lacks the folder, the space, the programs or a locale. */
     void checkMachine() throws IOException {
-        Map<FileStore, Long> needed = new HashMap<>();
-        needed.put(requireNewFolder(folder.path()), base.size(archive));
-        FileStore tablespaceDisk = requireNewFolder(tablespaces);
+        Path dataDisk = requireNewFolder(folder.path());
+        Path tablespaceDisk = requireNewFolder(tablespaces);
+        long tablespaceBytes = 0;
         for (String oid : tablespaceOids()) {
-            needed.merge(tablespaceDisk, base.size(oid + ".tar"), Long::sum);
+            tablespaceBytes += base.size(oid + ".tar");
         }
-        for (Map.Entry<FileStore, Long> disk : needed.entrySet()) {
-            long free = disk.getKey().getUsableSpace();
-            if (free < disk.getValue() && !COMPRESSING.contains(disk.getKey().type())) {
-                throw new JobFailed(
-                        "The base backup needs %d MB on %s, which has %d MB free; nothing was restored. Free up space, or name another folder"
-                                .formatted(disk.getValue() >> 20, disk.getKey(), free >> 20));
-            }
-        }
+        boolean isOneDisk =
+                Files.getAttribute(dataDisk, "unix:dev")
+                        .equals(Files.getAttribute(tablespaceDisk, "unix:dev"));
+        FreeSpaceCheck.require(
+                dataDisk, base.size(archive) + (isOneDisk ? tablespaceBytes : 0), stored.monitor());
+        FreeSpaceCheck.require(tablespaceDisk, isOneDisk ? 0 : tablespaceBytes, stored.monitor());
         Optional<PgVersion> noted =
                 base.note(PgDumpArchive.SERVER_VERSION).flatMap(PgVersion::find);
         if (noted.isPresent()) {
@@ -138,8 +130,8 @@ final class PgBaseRestore {
                 "Install the locale");
     }
 
-    /** @return the folder's file system */
-    private FileStore requireNewFolder(Path path) throws IOException {
+    /** @return the folder, or the nearest one above it that exists */
+    private Path requireNewFolder(Path path) throws IOException {
         Path existing = path;
         while (!Files.exists(existing)) {
             existing = Objects.requireNonNull(existing.getParent());
@@ -162,7 +154,7 @@ final class PgBaseRestore {
                     "User %1$s can neither create %2$s nor owns it; nothing was restored. Create it: install -d -o %1$s %2$s"
                             .formatted(user, path));
         }
-        return Files.getFileStore(existing);
+        return existing;
     }
 
     private void refuseUnlessSkipped(List<String> failures, String advice) throws JobFailed {

@@ -1,6 +1,7 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.files.BlockFile;
+import io.holdfast.agent.files.FreeSpaceCheck;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.ImageSize;
 import io.holdfast.agent.stream.StoredDump;
@@ -14,16 +15,11 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Set;
 
 /** Writes one disk of a backup to a device or an image file. */
 record ImageRestorer(StoredDump stored, String stream) {
     /** The end of the name of every disk's stream. */
     static final String SUFFIX = ".raw";
-
-    /** File systems that neither compress nor grow, so that their free space says what fits. */
-    private static final Set<String> FIXED_SIZE =
-            Set.of("ext2", "ext3", "ext4", "xfs", "tmpfs", "vfat", "exfat");
 
     /** Refuses a folder that cannot take these disks as new files. */
     static void requireSpace(StoredDump stored, List<String> streams, Path folder)
@@ -40,17 +36,7 @@ record ImageRestorer(StoredDump stored, String stream) {
                         .flatMap(stream -> ImageSize.of(stored, stream).stream())
                         .mapToLong(ImageSize::dataBytes)
                         .sum();
-        long free = folder.toFile().getFreeSpace();
-        if (needed > free) {
-            String shortage =
-                    "%s has %d bytes free, and the data takes %d".formatted(folder, free, needed);
-            if (FIXED_SIZE.contains(Files.getFileStore(folder).type())) {
-                throw new JobFailed(
-                        shortage + "; nothing was restored. Free up space, or name another folder");
-            }
-            stored.monitor()
-                    .warn(shortage + ". It fits only if that file system compresses or grows");
-        }
+        FreeSpaceCheck.require(folder, needed, stored.monitor());
     }
 
     private static Path partial(StoredDump stored, Path folder) {

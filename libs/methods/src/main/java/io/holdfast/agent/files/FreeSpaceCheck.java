@@ -1,0 +1,31 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+
+/** Checks before a restore that its data fits. */
+public final class FreeSpaceCheck {
+    /** File systems that neither compress nor grow, so that their free space says what fits. */
+    private static final Set<String> FIXED_SIZE =
+            Set.of("ext2", "ext3", "ext4", "xfs", "tmpfs", "vfat", "exfat");
+
+    private FreeSpaceCheck() {}
+
+    /** Refuses if the bytes cannot fit, and warns if they may not. */
+    public static void require(Path folder, long bytes, JobMonitor monitor) throws IOException {
+        long free = folder.toFile().getFreeSpace();
+        if (bytes > free) {
+            String shortage =
+                    "%s has %d bytes free, and the data takes %d".formatted(folder, free, bytes);
+            if (FIXED_SIZE.contains(Files.getFileStore(folder).type())) {
+                throw new JobFailed(
+                        shortage + "; nothing was restored. Free up space, or name another folder");
+            }
+            monitor.warn(shortage + ". It fits only if that file system compresses or grows");
+        }
+    }
+}
