@@ -36,8 +36,9 @@ final class PgWalParser extends OutputStream {
     }
 
     private final Listener listener;
-    private final ByteBuffer pageHeader = littleEndian(SEGMENT_HEADER_BYTES);
-    private final ByteBuffer record = littleEndian(PgWalRecord.MAX_KEPT_BYTES);
+    private final ByteBuffer pageHeader = littleEndian(new byte[SEGMENT_HEADER_BYTES]);
+    private final byte[] recordBytes = new byte[PgWalRecord.MAX_KEPT_BYTES];
+    private final ByteBuffer record = littleEndian(recordBytes);
     private final CRC32C checksum = new CRC32C();
     private final MessageDigest headerDigest;
 
@@ -66,8 +67,8 @@ final class PgWalParser extends OutputStream {
         }
     }
 
-    private static ByteBuffer littleEndian(int bytes) {
-        return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    private static ByteBuffer littleEndian(byte[] bytes) {
+        return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
     @Override
@@ -118,7 +119,7 @@ final class PgWalParser extends OutputStream {
             throw new IllegalStateException(e);
         }
         // A header holds the checksum of its whole record, also of an incomplete one.
-        digest.update(record.array(), 0, Math.min(recordBytesRead, PgWalRecord.HEADER_BYTES));
+        digest.update(recordBytes, 0, Math.min(recordBytesRead, PgWalRecord.HEADER_BYTES));
         return new PgWalFingerprint(
                 digestStart, position, HexFormat.of().formatHex(digest.digest(), 0, 16));
     }
@@ -209,16 +210,16 @@ final class PgWalParser extends OutputStream {
     }
 
     private void endRecord() throws IOException {
-        checksum.update(record.array(), 0, PgWalRecord.CHECKSUM_OFFSET);
+        checksum.update(recordBytes, 0, PgWalRecord.CHECKSUM_OFFSET);
         require(
                 (int) checksum.getValue() == record.getInt(PgWalRecord.CHECKSUM_OFFSET),
                 "a record with a wrong checksum");
-        PgWalRecord.Kind kind = PgWalRecord.kindOf(record.array());
+        PgWalRecord.Kind kind = PgWalRecord.kindOf(recordBytes);
         if (kind == PgWalRecord.Kind.CHECKPOINT || kind == PgWalRecord.Kind.TRANSACTION_END) {
             headerDigest.reset();
             digestStart = recordStart;
         }
-        headerDigest.update(record.array(), 0, PgWalRecord.HEADER_BYTES);
+        headerDigest.update(recordBytes, 0, PgWalRecord.HEADER_BYTES);
         previousStart = recordStart;
         recordBytesRead = 0;
         paddingEnd = roundedUp(kind == PgWalRecord.Kind.SWITCH ? segmentBytes : ALIGNMENT);
@@ -228,7 +229,7 @@ final class PgWalParser extends OutputStream {
                             recordStart,
                             kindPosition,
                             paddingEnd,
-                            Arrays.copyOf(record.array(), record.position())));
+                            Arrays.copyOf(recordBytes, record.position())));
         }
     }
 
