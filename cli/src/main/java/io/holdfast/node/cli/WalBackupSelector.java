@@ -103,10 +103,13 @@ final class WalBackupSelector {
                     ? wal
                     : base;
         }
-        if (passed.containsAll(baseNotes.backupEnds())) {
+        Instant baseEnd = baseNotes.taken().orElse(Instant.MIN);
+        // The WAL's own base backup may be a newer one that is not chosen, because it has shrunk or
+        // expired.
+        if (passed.containsAll(baseNotes.backupEnds())
+                || coverage(wal).filter(span -> span.from().isAfter(baseEnd)).isPresent()) {
             return wal;
         }
-        Instant baseEnd = baseNotes.taken().orElse(Instant.MIN);
         List<BackupSelection> afterBase =
                 all().stream()
                         .filter(one ->
