@@ -231,6 +231,20 @@ class PgWalIT extends WalServers {
     }
 
     @Test
+    void aBaseBackupDoesWithoutAReceiverThatCannotRun() throws Exception {
+        try (var server = server("1GB")) {
+            insert(server, 1);
+            server.configure("scratch = $PWD/missing");
+
+            Backup base = tryBase(server);
+
+            assertThat(PostgresVersionsIT.warnings(base.run()))
+                    .contains("no shipped WAL will build on it");
+            assertThat(rows(base, NEWEST, "alone", "?server:" + server.name)).isEqualTo("1");
+        }
+    }
+
+    @Test
     void aFailingArchiverHoldsUpNoBaseBackup() throws Exception {
         try (var server = server("1GB")) {
             server.restart("fast", "echo 'archive_command = false' >> DATA/postgresql.conf");

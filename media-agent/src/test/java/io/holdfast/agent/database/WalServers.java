@@ -42,9 +42,13 @@ abstract class WalServers extends DatabaseServers {
     }
 
     static Backup base(PgTestServer server) {
+        return tryBase(server).complete();
+    }
+
+    static Backup tryBase(PgTestServer server) {
         JobOrder.Builder order = client.order("pgbase://" + server.name);
         order.getBackupBuilder().setShipWal(true);
-        return new Backup(order.build(), client.fixture.run(order.build())).complete();
+        return new Backup(order.build(), client.fixture.run(order.build()));
     }
 
     /** A job that is stopped after its first checkpoint. */

@@ -55,10 +55,7 @@ final class PgBaseBackup {
                 dump.shipsWal() ? prepareShipping(postgres, dump) : Optional.empty();
         List<String> tablespaces = tablespaceStreams(postgres, monitor);
         if (slot.isPresent()) {
-            try (PgBaseWalStream wal = new PgBaseWalStream(postgres, slot.get(), dump)) {
-                wal.maintain();
-                copy(postgres, tablespaces, Optional.of(wal), dump);
-            }
+            copyForShipping(postgres, slot.get(), tablespaces, dump);
         } else {
             copyUnderTemporarySlot(postgres, tablespaces, dump);
         }
@@ -170,6 +167,28 @@ final class PgBaseBackup {
         } else {
             dump.add(name, archive);
         }
+    }
+
+    /** A receiver that cannot run, as for lack of scratch space or WAL senders, must not cost the backup. */
+    private static void copyForShipping(
+            PgClientRunner postgres, PgWalSlot slot, List<String> tablespaces, DumpWriter dump)
+            throws IOException {
+        PgWalRange start = PgWalRange.now(postgres, dump.monitor());
+        PgWalFingerprint end;
+        try (PgBaseWalStream wal = new PgBaseWalStream(postgres, slot, start, dump)) {
+            wal.maintain();
+            copy(postgres, tablespaces, Optional.of(wal), dump);
+            end = wal.backupEnd();
+        } catch (JobFailed e) {
+            dump.monitor()
+                    .warn(
+                            "The copy begins again, and no shipped WAL will build on it. "
+                                    + e.getMessage());
+            copyUnderTemporarySlot(postgres, tablespaces, dump);
+            return;
+        }
+        end.noteAsBackupEnd(dump);
+        dump.note(PgWalRange.NOTE, start.beginningAt(end.from()).text());
     }
 
     /** The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then. */

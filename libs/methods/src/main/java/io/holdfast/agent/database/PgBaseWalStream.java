@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +39,15 @@ final class PgBaseWalStream implements AutoCloseable {
     private final boolean suppliesWal;
     private final PgWalReceiver receiver;
     private long checkedNanos;
+    private Optional<PgWalFingerprint> backupEnd = Optional.empty();
 
-    PgBaseWalStream(PgClientRunner postgres, PgWalSlot slot, DumpWriter dump) throws IOException {
+    /** @param start where the server was before the copy */
+    PgBaseWalStream(PgClientRunner postgres, PgWalSlot slot, PgWalRange start, DumpWriter dump)
+            throws IOException {
         this.postgres = postgres;
         this.slot = slot;
         this.dump = dump;
-        this.start = PgWalRange.now(postgres, dump.monitor());
+        this.start = start;
         this.suppliesWal = postgres.sql(dump.monitor(), ARCHIVER_IS_OFF_OR_WORKS).equals("t");
         this.receiver = new PgWalReceiver(postgres, start, dump.job(), dump.monitor());
         this.checkedNanos = System.nanoTime() - CHECK_EVERY.toNanos();
@@ -63,12 +67,17 @@ final class PgBaseWalStream implements AutoCloseable {
         }
     }
 
-    /** Stores the archive of the data folder with its WAL, and notes where shipped WAL must begin. */
+    /** Stores the archive of the data folder with its WAL. */
     void add(String name, ExternalProgram archive) throws IOException {
         try (InputStream copy = dump.open(archive);
                 InputStream whole = new ArchiveWithWal(copy)) {
             dump.add(name, whole);
         }
+    }
+
+    /** The fingerprint at the end of the base backup, after {@link #add}. */
+    PgWalFingerprint backupEnd() {
+        return backupEnd.orElseThrow();
     }
 
     /** Waits for the WAL of the copy that has ended. @return the names of its segments */
@@ -86,14 +95,10 @@ final class PgBaseWalStream implements AutoCloseable {
             scan.read(receiver.open(at, start.segmentEnd(at)));
             segments.add(start.segment(at));
         }
-        PgWalFingerprint backupEnd =
-                scan.backupEnd()
-                        .orElseThrow(() ->
-                                new JobFailed(
-                                        "The WAL of the base backup has %s. Run it again. A server that is big-endian or has 32 bits needs --ship-wal false"
-                                                .formatted(scan.fault().orElse("no end"))));
-        backupEnd.noteAsBackupEnd(dump);
-        dump.note(PgWalRange.NOTE, start.beginningAt(backupEnd.from()).text());
+        backupEnd = scan.backupEnd();
+        if (backupEnd.isEmpty()) {
+            throw new JobFailed("The WAL of the base backup has " + scan.fault().orElse("no end"));
+        }
         return segments;
     }
 
@@ -136,8 +141,7 @@ final class PgBaseWalStream implements AutoCloseable {
                     return Arrays.copyOf(block, count);
                 }
                 if (!Arrays.equals(heldBack, new byte[TAR_TRAILER_BYTES])) {
-                    throw new JobFailed(
-                            "pg_basebackup has not ended its archive. Run the backup again");
+                    throw new JobFailed("pg_basebackup has not ended its archive");
                 }
                 List<String> segments = finish(backupStart);
                 rest = suppliesWal ? archiveOf(segments) : new ByteArrayInputStream(heldBack);

@@ -1,6 +1,7 @@
 package io.holdfast.agent.stream;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.common.reflect.Reflection;
 import io.holdfast.agent.files.BlockFile;
 import io.holdfast.agent.piece.JobMonitor;
