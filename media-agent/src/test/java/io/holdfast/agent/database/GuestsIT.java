@@ -139,7 +139,9 @@ class GuestsIT {
             assertThat(warnings(host.backup(disk(used)).run())).contains("may be inconsistent");
         }
         assertRefused(backup, disk("lv"), "loop");
-        sh("virsh managedsave user");
+        sh(
+                "virsh managedsave user; truncate -s 2M backing.raw; qemu-img rebase -u -F raw -b backing.raw user.qcow2");
+        assertRefused(backup, disk("backing.raw"), "guest 'user'");
         assertRefused(backup, disk("user.qcow2"), "guest 'user'");
 
         sh("virsh managedsave-remove user; mv libvirt-sock away");

@@ -1,5 +1,6 @@
 package io.holdfast.agent.disk;
 
+import com.google.common.collect.Iterables;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.ExternalProgram;
@@ -9,7 +10,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,14 +92,24 @@ final class LibvirtHost {
     /** The files and devices of running and saved guests, each with its guest's name in quotes. */
     Map<Path, String> disksInUse() throws IOException {
         List<String> lines =
-                new ArrayList<>(
-                        virsh("domstats", "--block", "--backing", "--nowait", "--list-active")
-                                .lines()
-                                .toList());
-        for (String uuid : savedGuests()) {
-            lines.addAll(virsh("domstats", "--block", "--backing", uuid).lines().toList());
-        }
+                virsh("domstats", "--block", "--backing", "--nowait", "--list-active")
+                        .lines()
+                        .toList();
         Map<Path, String> disks = new HashMap<>();
+        for (String uuid : savedGuests()) {
+            GuestDefinition saved = new GuestDefinition(virsh("dumpxml", uuid));
+            for (GuestDefinition.Disk disk :
+                    Iterables.concat(saved.disks(), saved.readOnlyMedia())) {
+                Optional<Path> top = path(disk).filter(Files::exists);
+                // libvirt lists backing files only of running guests.
+                for (Path used :
+                        top.isEmpty()
+                                ? List.<Path>of()
+                                : new QemuImage(top.get(), disk.format()).backingChain(quiet)) {
+                    disks.put(used, "'" + saved.value("name") + "'");
+                }
+            }
+        }
         String guest = "";
         for (String line : lines) {
             if (line.startsWith("Domain: ")) {

@@ -54,6 +54,26 @@ record QemuImage(Path path, String format) {
                 .toList();
     }
 
+    /** This image and its backing files. */
+    List<Path> backingChain(JobMonitor monitor) throws IOException {
+        if (format.equals(RAW)) {
+            return List.of(path);
+        }
+        String text =
+                ExternalProgram.of(
+                                "qemu-img",
+                                "info",
+                                "-U",
+                                "--output=json",
+                                "--backing-chain",
+                                "-f",
+                                format,
+                                path.toString())
+                        .text(monitor, "");
+        return new JsonView(Json.parse(text), "qemu-img info")
+                .list().stream().map(image -> Path.of(image.string("filename"))).toList();
+    }
+
     /** A cancel does not reach this, since it changes a guest's image. */
     void removeBitmap(String name) throws IOException {
         ExternalProgram.of("qemu-img", "bitmap", "--remove", "-f", format, path.toString(), name)
