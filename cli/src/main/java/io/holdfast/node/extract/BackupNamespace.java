@@ -78,6 +78,7 @@ public final class BackupNamespace {
 
     private static Folder clientFolder(List<PieceView> backups) {
         Folder client = new Folder(time(backups.getFirst()), new TreeMap<>());
+        int bestRank = 0;
         for (PieceView backup : backups.reversed()) {
             String name = TIME.format(time(backup));
             name += client.items().containsKey(name) ? "_" + backup.piece() : "";
@@ -87,15 +88,20 @@ public final class BackupNamespace {
                 item = new Folder(time(backup), Map.of(above, item));
             }
             client.items().put(name, item);
-            if (!client.items().containsKey(LATEST)
-                    || (backup.lacks().isEmpty()
-                            && !backup.optional().containsKey("partial")
-                            && !WalSource.isType(backup.type())
-                            && !backup.ending())) {
+            if (rank(backup) >= bestRank) {
+                bestRank = rank(backup);
                 client.items().put(LATEST, new Link(time(backup), name));
             }
         }
         return client;
+    }
+
+    /** {@code latest} is the newest backup of the highest rank: a whole one, else one that lacks something, else one of some sources. */
+    private static int rank(PieceView backup) {
+        if (WalSource.isType(backup.type()) || backup.ending()) {
+            return 0;
+        }
+        return backup.optional().containsKey("partial") ? 1 : backup.lacks().isEmpty() ? 3 : 2;
     }
 
     private static Instant time(PieceView backup) {

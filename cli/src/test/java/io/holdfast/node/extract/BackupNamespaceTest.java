@@ -15,6 +15,11 @@ import org.junit.jupiter.api.Test;
 
 class BackupNamespaceTest {
     static PieceView backup(int second, String source, String type) {
+        return backup(second, source, type, Map.of());
+    }
+
+    private static PieceView backup(
+            int second, String source, String type, Map<String, String> fields) {
         return new PieceView(
                 new UUID(1, second),
                 new UUID(2, 2),
@@ -32,7 +37,26 @@ class BackupNamespaceTest {
                 null,
                 "NORMAL",
                 List.of(),
-                Map.of());
+                fields);
+    }
+
+    @Test
+    void withoutAWholeBackupLatestIsTheNewestOfAllSources() throws IOException {
+        Map<String, String> lacking = Map.of("lacks", "/srv/a");
+        BackupNamespace mount =
+                new BackupNamespace(
+                        List.of(
+                                backup(3, "/srv", "files/full", Map.of("partial", "true")),
+                                backup(2, "/srv", "files/full", lacking),
+                                backup(1, "/srv", "files/full", lacking)),
+                        Instant.EPOCH,
+                        _ -> {
+                            throw new IOException("nothing is opened");
+                        });
+
+        assertThat(mount.lookup("/db1/latest"))
+                .isEqualTo(
+                        new BackupNamespace.Link(Instant.ofEpochSecond(2), "1970-01-01T00:00:02Z"));
     }
 
     @Test
