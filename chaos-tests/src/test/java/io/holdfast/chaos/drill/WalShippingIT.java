@@ -14,6 +14,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -41,6 +43,7 @@ class WalShippingIT {
                 chmod 711 .; install -d -o postgres pg; runuser -u postgres -- BIN/initdb -N -A trust pg/data
                 mkdir -p cluster/agents/crit-local/data/databases
                 install -m 600 <(echo "socket = $PWD/pg") cluster/agents/crit-local/data/databases/postgres.conf
+                install -D -m 600 <(echo "socket = $PWD/none") cluster/agents/crit-dr/data/databases/postgres.conf
                 """
                         .replace("BIN", bin));
         serve("postgres", home.resolve("data"), home);
@@ -356,5 +359,40 @@ class WalShippingIT {
         bringLocalSiteBack();
 
         assertThat(restored("latest", "?trusted", query)).isEqualTo("1");
+    }
+
+    @Test
+    @Order(9)
+    void theHistoriesOfAClientAndItsStandInAreNotMistakenForEachOther() throws Exception {
+        Path standIn = home.resolve("copy" + restores);
+        cluster.sh(
+                "install -D -m 600 <(echo socket = "
+                        + standIn
+                        + ") cluster/agents/crit-dr/data/databases/postgres.conf");
+        cluster.backup();
+        sql(standIn, "INSERT INTO t VALUES ('at DR')");
+        Instant atDr = nextSecond();
+        awaitProtected();
+        cluster.launch.agent("crit-local");
+        cluster.holdfast.switchover("local");
+        awaitProtected();
+        Path copy = home.resolve("chosen");
+        String target = "pgbase://" + copy + "?trusted";
+
+        assertThat(
+                        cluster.holdfast
+                                .say("restore", SOURCE, "--until", "latest", "--target", target)
+                                .err())
+                .contains("two histories");
+        String refusal =
+                cluster.holdfast
+                        .say("restore", SOURCE, "--until", atDr.toString(), "--target", target)
+                        .err();
+        Matcher ofStandIn = Pattern.compile("backup (\\S+), made while site dr").matcher(refusal);
+        assertThat(ofStandIn.find()).as(refusal).isTrue();
+        cluster.says(
+                0, "restore", ofStandIn.group(1), "--until", atDr.toString(), "--target", target);
+        serve("chosen", copy, copy);
+        assertThat(sql(copy, "SELECT count(*) FROM t WHERE name = 'at DR'")).isEqualTo("1");
     }
 }

@@ -5,6 +5,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -46,6 +47,13 @@ record DumpNotes(List<String> names) {
     /** See {@link WalSource#BACKUP_END}. */
     List<String> backupEnds() {
         return names.stream().filter(name -> name.startsWith(WalSource.BACKUP_END)).toList();
+    }
+
+    /** For two backups that overlap in time: of one history, they would share the end of a base backup. */
+    boolean isOfOtherHistory(DumpNotes other) {
+        return !backupEnds().isEmpty()
+                && !other.backupEnds().isEmpty()
+                && Collections.disjoint(backupEnds(), other.backupEnds());
     }
 
     /** False if it is known to lack the archived logs since the dump before. */

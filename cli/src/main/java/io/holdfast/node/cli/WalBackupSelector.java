@@ -10,9 +10,13 @@ import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -54,7 +58,14 @@ final class WalBackupSelector {
     /** @param moment empty for the newest one */
     Optional<BackupSelection> find(Optional<Instant> moment) throws InterruptedException {
         Optional<BackupSelection> found = moment.flatMap(this::covering);
-        if (found.isPresent()) {
+        // The running job adds only moments after the listed ones, so it is not ended for an
+        // earlier gap.
+        if (found.isPresent()
+                || moment.flatMap(at ->
+                                newest().flatMap(WalBackupSelector::coverage)
+                                        .map(WalSource.Coverage::from)
+                                        .filter(at::isBefore))
+                        .isPresent()) {
             return found;
         }
         finishNewestJob(moment);
@@ -126,16 +137,30 @@ final class WalBackupSelector {
                                         .containsAll(baseNotes.backupEnds()))
                         .findFirst()
                         .orElse(base);
-        throw new CliException(
+        throw twoHistories(wal, other);
+    }
+
+    private CliException twoHistories(BackupSelection one, BackupSelection other) {
+        return new CliException(
                 ExitCode.FAILED,
-                "%s has two histories, as when a client and its stand-in have both run it; nothing was restored. Backup %s has that of the newest base backup, of %s. Backup %s has the other one, until %s."
-                        .formatted(
-                                WalSource.baseOf(source),
-                                other.piece().piece(),
-                                CliFormat.time(base.piece().backupTime()),
-                                wal.piece().piece(),
-                                CliFormat.time(Moment.at(walEnd))),
+                "%s has two histories, as when a client and its stand-in have both run it; nothing was restored. One is in %s. The other is in %s."
+                        .formatted(WalSource.baseOf(source), describe(one), describe(other)),
                 "Give the id of the right one in place of the client and its source.");
+    }
+
+    private static String describe(BackupSelection backup) {
+        PieceView piece = backup.piece();
+        return "backup %s, made while site %s was active, %s"
+                .formatted(
+                        piece.piece(),
+                        piece.optional().getOrDefault("epoch", "?").replaceFirst("^\\d+\\.", ""),
+                        coverage(backup)
+                                .map(span ->
+                                        "with WAL from "
+                                                + CliFormat.time(Moment.at(span.from()))
+                                                + " to "
+                                                + CliFormat.time(Moment.at(span.until())))
+                                .orElse("a base backup of " + CliFormat.time(piece.backupTime())));
     }
 
     /** What the leader says of the shipping; empty if it is turned off. */
@@ -153,10 +178,36 @@ final class WalBackupSelector {
                 .toList();
     }
 
+    /** The newest WAL that has a moment. Refuses if other WAL of that moment, or the last base backup before it, is of another history. */
     private Optional<BackupSelection> covering(Instant moment) {
-        return all().stream()
-                .filter(backup -> coverage(backup).filter(c -> c.has(moment)).isPresent())
-                .findFirst();
+        SequencedMap<Instant, BackupSelection> byBaseEnd = new LinkedHashMap<>();
+        all().forEach(backup ->
+                coverage(backup)
+                        .filter(span -> span.has(moment))
+                        .ifPresent(span -> byBaseEnd.putIfAbsent(span.from(), backup)));
+        if (byBaseEnd.isEmpty()) {
+            return Optional.empty();
+        }
+        Map.Entry<Instant, BackupSelection> chosen = byBaseEnd.pollFirstEntry();
+        List<BackupSelection> others = new ArrayList<>(byBaseEnd.values());
+        BackupSelection.having(cluster, client, WalSource.baseOf(source)).stream()
+                .filter(base ->
+                        !base.piece().ending()
+                                && instant(base.piece().backupTime()).isBefore(moment))
+                .limit(1)
+                .filter(base ->
+                        DumpNotes.of(cluster, base)
+                                .taken()
+                                .filter(end -> end.isAfter(chosen.getKey()) && !end.isAfter(moment))
+                                .isPresent())
+                .forEach(others::add);
+        for (BackupSelection other : others) {
+            if (DumpNotes.of(cluster, other)
+                    .isOfOtherHistory(DumpNotes.of(cluster, chosen.getValue()))) {
+                throw twoHistories(chosen.getValue(), other);
+            }
+        }
+        return Optional.of(chosen.getValue());
     }
 
     private void finishNewestJob(Optional<Instant> moment) throws InterruptedException {
