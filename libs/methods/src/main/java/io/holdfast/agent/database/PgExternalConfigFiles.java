@@ -20,12 +20,12 @@ final class PgExternalConfigFiles {
     /** Begins the name of each file's stream. */
     static final String PREFIX = "config-";
 
-    /** Name and content of the three main files, and then of those that {@code config_file} includes. */
+    /** Name and content of the three main files, and then of those that {@code config_file} includes. OFFSET keeps the planner from testing other settings as files. */
     private static final String FILES =
             """
             SELECT encode(convert_to(regexp_replace(path, '.*/', ''), 'UTF8'), 'hex'), encode(pg_read_binary_file(path), 'hex')
             FROM (SELECT setting AS path, 0 AS rank FROM pg_settings WHERE name IN ('config_file', 'hba_file', 'ident_file')
-              UNION SELECT sourcefile, 1 FROM pg_file_settings WHERE sourcefile <> current_setting('config_file')) AS files
+              UNION SELECT sourcefile, 1 FROM pg_file_settings WHERE sourcefile <> current_setting('config_file') OFFSET 0) AS files
             WHERE strpos(path, current_setting('data_directory') || '/') <> 1 AND (pg_stat_file(path, true)).size IS NOT NULL
             ORDER BY rank, path\
             """;
