@@ -45,7 +45,7 @@ class PgWalReplayIT extends WalServers {
             }
             server.sql(
                     "postgres",
-                    "DROP TABLESPACE gone; CREATE TABLE s TABLESPACE big AS SELECT 1 n");
+                    "DROP TABLESPACE gone; CREATE UNLOGGED TABLE u (n int); CREATE TABLE s TABLESPACE big AS SELECT 1 n");
             Instant moment = moment();
             server.sql("postgres", "INSERT INTO s VALUES (2); VACUUM FREEZE s; CHECKPOINT");
             Backup wal = wal(server, base).complete();
@@ -55,7 +55,10 @@ class PgWalReplayIT extends WalServers {
             String before = client.sh(listing);
 
             String copy = "spaces" + version;
-            complete(client.restore(wal, target(server, copy) + ",until:" + moment));
+            assertThat(
+                            complete(client.restore(wal, target(server, copy) + ",until:" + moment))
+                                    .getMessage())
+                    .contains("unlogged tables are empty", "links in pg_tblspc");
 
             assertThat(
                             ask(
@@ -207,6 +210,13 @@ class PgWalReplayIT extends WalServers {
                 client.sh("umount small");
             }
 
+            assertThat(
+                            refusal(
+                                    base,
+                                    server,
+                                    ",tablespaces:"
+                                            + client.dir.resolve(server.name + "/pg_wal/new")))
+                    .contains("which is in use");
             assertThat(refusal(base, server, "")).contains("needs the locale tlh_QO.UTF-8");
             assertThat(refusal(base, server, ",tablespaces:" + client.dir + "/roots/new"))
                     .contains("install -d -o postgres");

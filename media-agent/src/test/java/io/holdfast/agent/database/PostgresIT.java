@@ -318,6 +318,10 @@ class PostgresIT extends DatabaseServers {
                 "for f in etc/*.conf etc/conf.d/*; do cmp $f deb2/original-config/${f##*/}; done");
         assertThat(client.sh(PG + "postgres -D deb2 -C data_directory")).endsWith("/deb2");
         assertThat(client.sh(PG + "postgres -D deb2 -C port")).isEqualTo("15432");
+        try (var copy = PgTestServer.start(client, PgTestServer.DEBIAN, "deb2")) {
+            copy.configure("port = 15432");
+            client.backup("pgbase://deb2").complete();
+        }
     }
 
     @Test

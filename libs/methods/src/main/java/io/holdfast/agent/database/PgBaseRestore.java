@@ -147,6 +147,13 @@ final class PgBaseRestore {
                                 + " is not empty, and a data folder is never overwritten; nothing was restored. Name a new one");
             }
         }
+        for (Path above = existing.toRealPath(); above != null; above = above.getParent()) {
+            if (Files.exists(above.resolve("postmaster.pid"))) {
+                throw new JobFailed(
+                        "%s is within the data folder %s, which is in use; nothing was restored. Name a folder outside it"
+                                .formatted(path, above));
+            }
+        }
         String test = existing.equals(path) ? "-O" : "-w";
         String user = folder.run("sh", "-c", "test \"$@\" || id -un", "sh", test, existing);
         if (!user.isEmpty()) {
@@ -308,7 +315,22 @@ final class PgBaseRestore {
                         : "Choose another backup");
         String configured = PgRestoredConfig.write(folder, base, required);
         PgRestoredConfig.check(folder, PgProgramLocator.best(folder.server(), "postgres", version));
-        return configured
+        boolean hasUnlogged =
+                !folder.run(
+                                "find",
+                                "-L",
+                                folder.path().resolve("base"),
+                                folder.path().resolve("pg_tblspc"),
+                                "-name",
+                                "*_init",
+                                "-print",
+                                "-quit")
+                        .isEmpty();
+        return (hasUnlogged ? ". Its unlogged tables are empty: no base backup has their rows" : "")
+                + (hasTablespaces
+                        ? ". If you move the tablespaces, also with the data folder, correct the links in pg_tblspc"
+                        : "")
+                + configured
                 + ". As its owner, start it with: "
                 + PgProgramLocator.best(folder.server(), "pg_ctl", version).file()
                 + " start -D "

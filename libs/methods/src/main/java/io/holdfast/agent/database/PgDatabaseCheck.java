@@ -37,9 +37,12 @@ final class PgDatabaseCheck {
         this.command = command;
     }
 
-    /** Notes the locales, and warns of databases that do not open at the original either. */
+    /** Notes the locales, and logs what the backup cannot give back. */
     static void note(PgClientRunner postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
+        monitor.say(
+                "pg_basebackup",
+                "the rows of unlogged tables, if there are any, are not in a base backup");
         dump.note(
                 LOCALES,
                 postgres.sql(

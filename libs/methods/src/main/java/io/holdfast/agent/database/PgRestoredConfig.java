@@ -31,7 +31,7 @@ final class PgRestoredConfig {
         if (addMissing(folder, "postgresql.conf", String.join("\n", settings) + "\n")) {
             summary += ". Its postgresql.conf is new, and says only " + String.join(", ", settings);
         }
-        if (addMissing(folder, "pg_hba.conf", "local all all peer\n")) {
+        if (addMissing(folder, "pg_hba.conf", "local all all peer\nlocal replication all peer\n")) {
             summary += ". Its pg_hba.conf is new, and lets in local users only";
         }
         addMissing(folder, "pg_ident.conf", "");
