@@ -90,6 +90,12 @@ class RollingUpgradeIT {
                 assertFillerArrivesAndIsDropped(fixture);
             }
 
+            // A node that has just started replicates before its API answers.
+            fixture.await(
+                    "the API of d1",
+                    fixture.holdfast.asking("d1")::status,
+                    status -> status.node().equals("d1"));
+
             // Local is lost half way, and returns as old as it was.
             fixture.backend.kill(List.of("l1"));
             fixture.holdfast.failover();
