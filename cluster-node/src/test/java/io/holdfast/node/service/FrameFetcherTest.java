@@ -39,6 +39,7 @@ class FrameFetcherTest {
                             root.reference(),
                             keys);
             sites.local.stores(inner, other, new RealSites.Piece(root.frame(), header));
+            var _ = sites.lead();
             FrameFetcher fetcher = new FrameFetcher(sites.peers()::storage);
             Endpoint storage = sites.local.storage();
 
