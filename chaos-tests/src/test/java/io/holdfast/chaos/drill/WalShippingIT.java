@@ -392,6 +392,7 @@ class WalShippingIT {
         assertThat(ofStandIn.find()).as(refusal).isTrue();
         cluster.says(
                 0, "restore", ofStandIn.group(1), "--until", atDr.toString(), "--target", target);
+        Files.delete(copy.resolve(".s.PGSQL.5432.lock")); // of the stand-in, which still runs
         serve("chosen", copy, copy);
         assertThat(sql(copy, "SELECT count(*) FROM t WHERE name = 'at DR'")).isEqualTo("1");
     }
