@@ -168,6 +168,7 @@ final class RestoreCommand extends ApiCommand {
                         ? null
                         : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
                                 .truncatedTo(ChronoUnit.SECONDS);
+        requireOneMoment(moment);
         BackupSelection choice = select(cluster, moment);
         String into = target(choice, moment);
         UUID piece = choice.piece().piece();
@@ -213,6 +214,23 @@ final class RestoreCommand extends ApiCommand {
         }
         output.result(job, JobCommandSupport.show(job));
         return JobCommandSupport.exitCode(job);
+    }
+
+    /** A target that was pasted from an earlier refusal has that attempt's moment, which the agent would take. */
+    private void requireOneMoment(@Nullable Instant moment) {
+        if (until == null || target == null || !Source.isNamed(target)) {
+            return;
+        }
+        for (Identifier.Param param : Source.parse(target).params()) {
+            if (param instanceof Identifier.Param.KeyValue pair
+                    && pair.key().equals("until")
+                    && !pair.value().equals(String.valueOf(moment))) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "The target names another moment than --until; nothing was restored.",
+                        "Remove until:" + pair.value() + " from the target.");
+            }
+        }
     }
 
     private BackupSelection select(ClusterClient cluster, @Nullable Instant moment)

@@ -771,6 +771,22 @@ class CommandTest {
     }
 
     @Test
+    void aRestoreRefusesTwoMoments() {
+        for (String until : List.of("latest", "2026-01-02T00:00:00Z")) {
+            Result r =
+                    asked(
+                            "restore",
+                            "crit:pgbase://main",
+                            "--until",
+                            until,
+                            "--target",
+                            "pgbase:///new?until:2026-01-01T00:00:00Z,trusted");
+            assertThat(r.code()).isEqualTo(ExitCode.USAGE);
+            assertThat(r.err()).contains("another moment than --until");
+        }
+    }
+
+    @Test
     void aSwitchoverReturnsOnlyWhenTheNewSiteAnswers() throws Exception {
         int port = SERVERS.get(1).port();
         SERVERS.get(1).close();
