@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.jobs.NamedSourcePlanner;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
@@ -27,10 +28,12 @@ import java.util.concurrent.TimeUnit;
  * @param jobs newest first, without the adopted checkpoints
  * @param pieces the jobs that have made a backup, newest first, with those
  * @param bases the jobs that back up the server, however they have ended, newest first
+ * @param server as {@code pgbase://main}
  */
-record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases) {
+record WalJobRules(
+        List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String server) {
     /** While base backups bring no WAL, the pause before the next one grows fourfold from the first to the longest. */
-    private static final Duration FIRST_BASE_PAUSE = Duration.ofMinutes(1);
+    private static final Duration FIRST_BASE_PAUSE = Duration.ofSeconds(15);
 
     private static final Duration MAX_BASE_PAUSE = Duration.ofDays(1);
 
@@ -60,7 +63,8 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
                         .filter(job ->
                                 Source.allOf(job.job().pairs().getFirst().input())
                                         .contains(Source.parse(WalSource.baseOf(source))))
-                        .toList());
+                        .toList(),
+                WalSource.baseOf(source));
     }
 
     /** The backup jobs of a client that a returned site has not ended with a backup, and when each began. */
@@ -87,7 +91,27 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
     }
 
     private Optional<JobRecord> lastBase() {
-        return bases.stream().filter(job -> job.state().isComplete()).findFirst();
+        return bases.stream().filter(this::hasBase).findFirst();
+    }
+
+    /** A job of several sources completes also if this one has failed. */
+    private boolean hasBase(JobRecord job) {
+        return job.row().filter(row -> NamedSourcePlanner.has(row, server)).isPresent();
+    }
+
+    /** The newest attempt at a base backup, if it has ended without one. */
+    Optional<JobRecord> failedBase() {
+        return bases.stream()
+                .findFirst()
+                .filter(job -> job.state() != JobState.OPEN && !hasBase(job));
+    }
+
+    /** Whether there is a base backup that the last job to end could not use yet. */
+    boolean hasNewBase() {
+        return jobs.stream()
+                .filter(job -> job.state() != JobState.OPEN)
+                .limit(1)
+                .anyMatch(job -> lastBase().filter(base -> isUnknownTo(job, base)).isPresent());
     }
 
     boolean baseRuns() {
@@ -108,24 +132,20 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
 
     /** Whether to start a base backup, given that the newest job could not go on without one. */
     boolean isBaseDue(Instant now) {
-        JobRecord last = jobs.getFirst();
-        if (open().isPresent() || baseRuns()) {
+        if (open().isPresent() || baseRuns() || hasNewBase()) {
             return false;
         }
         if (bases.isEmpty()) {
             return true;
         }
-        if (isUnknownTo(last, bases.getFirst())) {
-            return false;
-        }
         long shipped = pieces.isEmpty() ? 0 : pieces.getFirst().endedMicros();
         long fruitless =
                 bases.stream().takeWhile(job -> job.openedMicros() > shipped).limit(10).count();
         long pauseMillis =
-                fruitless < 2
+                fruitless < (failedBase().isPresent() ? 1 : 2)
                         ? 0
                         : Math.min(
-                                FIRST_BASE_PAUSE.toMillis() << 2 * (fruitless - 2),
+                                FIRST_BASE_PAUSE.toMillis() << 2 * (fruitless - 1),
                                 MAX_BASE_PAUSE.toMillis());
         return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis;
     }
@@ -156,8 +176,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
             return false;
         }
         // A base backup since then may be what the job has lacked.
-        if (!last.epoch().equals(epoch)
-                || lastBase().filter(base -> isUnknownTo(last, base)).isPresent()) {
+        if (!last.epoch().equals(epoch) || hasNewBase()) {
             return true;
         }
         return now.toEpochMilli() - last.endedMicros() / 1000 >= pause(last).toMillis();
@@ -171,8 +190,14 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
 
     private Duration pause(JobRecord last) {
         long hourBefore = last.endedMicros() - TimeUnit.HOURS.toMicros(1);
-        if (jobs.size() >= MOST_PER_HOUR
-                && jobs.get(MOST_PER_HOUR - 1).openedMicros() > hourBefore) {
+        // Earlier failures must not hold up a server that works again.
+        if (jobs.stream()
+                        .takeWhile(job -> job.openedMicros() > hourBefore)
+                        .filter(job ->
+                                last.state() != JobState.COMPLETE
+                                        || job.state() == JobState.COMPLETE)
+                        .count()
+                >= MOST_PER_HOUR) {
             return THROTTLED;
         }
         if (last.workMillis() >= FULL_LENGTH.toMillis()) {

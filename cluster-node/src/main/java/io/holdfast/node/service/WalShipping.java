@@ -350,13 +350,24 @@ public final class WalShipping {
         if (!needsBase(lookup, rules)) {
             return rules.obstacle();
         }
-        String next =
-                rules.baseRuns()
-                        ? ", which is running"
-                        : rules.isOfActiveMachine(client.view(), lookup.state().epoch())
-                                ? ", which starts by itself"
-                                : ". The newest one is of the client's other machine. Once this one has the right data: holdfast backup "
-                                        + client.view().name();
+        String next;
+        if (rules.hasNewBase()) {
+            next = ", which has just ended";
+        } else if (rules.baseRuns()) {
+            next = ", which is running";
+        } else if (rules.isOfActiveMachine(client.view(), lookup.state().epoch())) {
+            next =
+                    ", which starts by itself"
+                            + rules.failedBase()
+                                    .map(job ->
+                                            ". The last attempt has failed; see: holdfast jobs "
+                                                    + job.id())
+                                    .orElse("");
+        } else {
+            next =
+                    ". The newest one is of the client's other machine. Once this one has the right data: holdfast backup "
+                            + client.view().name();
+        }
         String why =
                 rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(lookup, job))
                         ? "The client has new keys. WAL is shipped again after a new base backup"

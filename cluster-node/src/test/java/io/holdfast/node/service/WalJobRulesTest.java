@@ -15,6 +15,7 @@ import io.holdfast.standard.Uuid7;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
@@ -99,6 +100,30 @@ class WalJobRulesTest {
     }
 
     @Test
+    void aFailedBaseBackupIsRepeatedWithoutAnotherJob() {
+        fail(open());
+        fail(openBase());
+        assertThat(isBaseDue()).isFalse();
+
+        cluster.pass(Duration.ofSeconds(16));
+
+        assertThat(isBaseDue()).isTrue();
+    }
+
+    @Test
+    void earlierFailuresDoNotThrottleAServerThatWorks() {
+        for (int i = 0; i < 30; i++) {
+            fail(open());
+            cluster.pass(Duration.ofSeconds(1));
+        }
+        cluster.complete(open());
+
+        cluster.pass(Duration.ofSeconds(31));
+
+        assertThat(isDue()).isTrue();
+    }
+
+    @Test
     void baseBackupsThatBringNoWalBecomeRare() {
         for (int step = 0; step < 2 * 24 * 6; step++) {
             cluster.pass(Duration.ofMinutes(10));
@@ -119,6 +144,8 @@ class WalJobRulesTest {
         Epoch atDr = new Epoch(2, Site.DR);
         cluster = cluster.failover(atDr);
         assertThat(rules().isOfActiveMachine(client, atDr)).isFalse();
+        cluster.complete(openBase(), 1, Map.of("sourceFiles", "-1"));
+        assertThat(rules().isOfActiveMachine(client, atDr)).as("the source has failed").isFalse();
 
         cluster.complete(openBase());
 

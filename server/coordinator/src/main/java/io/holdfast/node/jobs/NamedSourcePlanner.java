@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Plans the parts of jobs that concern named {@link Source}s, such as databases. Has no method-specific logic except for files. Pure. */
-final class NamedSourcePlanner {
+public final class NamedSourcePlanner {
     /** The field of a row that was made while DR was active, but not by a stand-in. */
     static final String OWN_AGENT = "ownAgent";
 
@@ -312,7 +312,8 @@ final class NamedSourcePlanner {
                 .toList();
     }
 
-    private static boolean has(CatalogRecord row, String source) {
+    /** Whether a backup has the dump of a named source. */
+    public static boolean has(CatalogRecord row, String source) {
         return namedIn(row).anyMatch(source::equals)
                 && !MissingSourceDetector.hasFailed(row, source);
     }
