@@ -84,6 +84,7 @@
     <picocli.version>4.7.7</picocli.version>
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
+    <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -104,8 +105,6 @@
     <failsafe.reports>${project.build.directory}/failsafe-reports</failsafe.reports>
     <!-- The root of the checkout, which Maven knows by the folder .mvn. -->
     <holdfast.sources>${maven.multiModuleProjectDirectory}</holdfast.sources>
-    <!-- Test sources of other modules whose fixtures a module's tests use. Test jars would break builds that skip tests. -->
-    <test.fixtures>${project.build.testSourceDirectory}</test.fixtures>
   </properties>
 
   <dependencyManagement>
@@ -174,6 +173,20 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <!-- The agent's modules use TestKeys, and none of the server's libraries. -->
+      <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><version>${project.version}</version><type>test-jar</type>
+        <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
       <!-- Newer than the Micronaut platform's, which brings JUnit 4. -->
       <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>2.0.5</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
@@ -207,6 +220,7 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
+      <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-core</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-api</artifactId><version>3.7.1</version></dependency>
@@ -235,7 +249,9 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-params</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-engine</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -294,10 +310,6 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>${compiler.testChecks}</arg>
-                  <!-- Shared fakes and contract tests are compiled from their sources. -->
-                  <arg>-sourcepath</arg>
-                  <arg>${test.fixtures}</arg>
-                  <arg>-implicit:class</arg>
                 </compilerArgs>
               </configuration>
             </execution>
@@ -387,7 +399,27 @@
             <pluginParameter>@generated=omit</pluginParameter>
           </configuration>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-jar-plugin</artifactId>
+          <version>3.4.2</version>
+          <executions>
+            <execution>
+              <id>fixtures</id>
+              <!-- Before 'package': without a jar, 'mvn test' gives other modules all of target/test-classes. -->
+              <phase>test-compile</phase>
+              <goals><goal>test-jar</goal></goals>
+              <configuration>
+                <!-- Classes only: logging settings, services and the index of beans would change other modules' tests. -->
+                <includes><include>**/*.class</include></includes>
+                <!-- Not in target itself, where scripts take every jar. -->
+                <outputDirectory>${project.build.directory}/test-jar</outputDirectory>
+                <!-- Maven resolves test jars even with maven.test.skip, so that build makes empty ones. -->
+                <skip>false</skip>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
@@ -420,6 +452,15 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <execution>
+            <!-- For scripts that run tests without Maven. Lacks the module's own classes. -->
+            <id>test-classpath</id>
+            <phase>package</phase>
+            <goals><goal>build-classpath</goal></goals>
+            <configuration>
+              <outputFile>${project.build.directory}/test-classpath</outputFile>
+            </configuration>
+          </execution>
           <execution>
             <!-- Fails 'verify' when a module uses a library that its POM does not declare. -->
             <id>declared</id>

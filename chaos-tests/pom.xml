@@ -9,11 +9,6 @@
   <artifactId>chaos-tests</artifactId>
   <description>Drives a whole cluster from outside: the drill, fault injection, integration tests</description>
 
-  <properties>
-    <!-- ContainerBackend, which must stay out of this module's shipped jar. -->
-    <test.fixtures>${project.build.testSourceDirectory}:${holdfast.sources}/chaos-harness/src/main/java:${holdfast.sources}/libs/chunk-store/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
@@ -39,7 +34,10 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-core</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>owner-portal</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope>
       <exclusions><exclusion><groupId>org.apache.ignite</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
@@ -48,7 +46,6 @@
       <groupId>com.deque.html.axe-core</groupId><artifactId>playwright</artifactId><version>4.10.2</version><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
-    <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>0.27.0</version><scope>test</scope>
       <!-- Guava stays the one that the servers run with; XML reports are not used. -->
       <exclusions>
@@ -59,7 +56,8 @@
     <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>1.62.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

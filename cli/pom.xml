@@ -9,10 +9,6 @@
   <artifactId>cli</artifactId>
   <description>The holdfast command</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/server/coordinator/src/test/java:${holdfast.sources}/server/rest-api/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
@@ -47,5 +43,8 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -9,10 +9,6 @@
   <artifactId>cluster-node</artifactId>
   <description>The server program: wiring, API services, access control, audit log, recovery</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/replication/src/test/java:${holdfast.sources}/libs/web-kit/src/test/java:${holdfast.sources}/server/coordinator/src/test/java:${holdfast.sources}/server/rest-api/src/test/java:${holdfast.sources}/server/sign-in/src/test/java:${holdfast.sources}/cli/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>alerts</artifactId></dependency>
@@ -50,6 +46,13 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope>
       <exclusions><exclusion><groupId>org.apache.ignite</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>com.github.davidmoten</groupId><artifactId>subethasmtp</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

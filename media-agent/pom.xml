@@ -9,10 +9,6 @@
   <artifactId>media-agent</artifactId>
   <description>The agent program: runs jobs, installs pushed methods, searches file names</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/libs/chunk-store/src/test/java:${holdfast.sources}/libs/transport/src/test/java:${holdfast.sources}/server/storage-service/src/test/java:${holdfast.sources}/libs/methods/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
@@ -30,6 +26,11 @@
     <!-- Logging of the agent's own jar; other programs bring theirs. -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${slf4j.version}</version><scope>runtime</scope><optional>true</optional></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

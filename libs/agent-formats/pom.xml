@@ -10,10 +10,6 @@
   <artifactId>agent-formats</artifactId>
   <description>What nodes and the command prepare for agents: configuration, method packages, signed grants</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/libs/transport/src/test/java:${holdfast.sources}/server/storage-service/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
@@ -23,5 +19,7 @@
     <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -10,10 +10,6 @@
   <artifactId>methods</artifactId>
   <description>The built-in backup methods: files, snapshots and databases</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/libs/chunk-store/src/test/java:${holdfast.sources}/libs/transport/src/test/java:${holdfast.sources}/server/storage-service/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
@@ -25,5 +21,9 @@
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

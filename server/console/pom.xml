@@ -10,10 +10,6 @@
   <artifactId>console</artifactId>
   <description>The web console for operators</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/libs/web-kit/src/test/java:${holdfast.sources}/server/coordinator/src/test/java:${holdfast.sources}/server/rest-api/src/test/java:${holdfast.sources}/cli/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId></dependency>
@@ -47,6 +43,11 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -10,10 +10,6 @@
   <artifactId>object-store</artifactId>
   <description>Buckets by the S3 protocol: the one home of the AWS SDK</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/libs/chunk-store/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
@@ -37,6 +33,8 @@
       <exclusions><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>software.amazon.awssdk</groupId><artifactId>utils</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

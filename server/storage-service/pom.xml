@@ -10,10 +10,6 @@
   <artifactId>storage-service</artifactId>
   <description>The storage server: sessions, budgets, commits and garbage collection over a chunk store</description>
 
-  <properties>
-    <test.fixtures>${holdfast.sources}/libs/chunk-store/src/test/java:${holdfast.sources}/libs/transport/src/test/java</test.fixtures>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
@@ -26,5 +22,8 @@
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -94,6 +94,7 @@ class LayeringTest {
         product =
                 new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                        .withImportOption(location -> !location.contains("/target/test-jar/"))
                         .importPackages("io.holdfast", "gg.jte.generated.portal");
     }
 
