@@ -58,9 +58,11 @@ final class ChunkStoreServer {
 
     private final NodeConfig config;
     private final Consumer<AutoCloseable> started;
+    private final InstantSource clock;
 
     /** @param started is given each part that must be closed when the node ends */
-    ChunkStoreServer(NodeConfig config, Consumer<AutoCloseable> started) {
+    ChunkStoreServer(NodeConfig config, Consumer<AutoCloseable> started, InstantSource clock) {
+        this.clock = clock;
         this.config = config;
         this.started = started;
     }
@@ -158,7 +160,7 @@ final class ChunkStoreServer {
                                 guard,
                                 cluster,
                                 here.andThen(member::pinned),
-                                InstantSource.system(),
+                                clock,
                                 alarms));
         member.grid().collects(collector);
         RequestContextCheck check = new RequestContextCheck(cluster, guard, alarms);
@@ -235,10 +237,7 @@ final class ChunkStoreServer {
         StateBackupWriter copier =
                 own(
                         new StateBackupWriter(
-                                config,
-                                () -> raft.readTail(log.lineage()),
-                                guard::max,
-                                InstantSource.system()));
+                                config, () -> raft.readTail(log.lineage()), guard::max, clock));
         events.to(copier);
         copier.start();
         return copier::facts;

@@ -19,6 +19,7 @@ import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.SiteAckProgress;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.Timing;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftHostEventListener;
@@ -95,7 +96,7 @@ public final class LeaderBackgroundTasks
     private final List<Resource> seed;
     private final InstantSource clock;
     private final List<Thread> threads = new ArrayList<>();
-    private IdleBackoff backoff = new IdleBackoff(System::nanoTime);
+    private IdleBackoff backoff = new IdleBackoff(System::nanoTime, Timing.REAL);
     private Runnable garbage = () -> {};
     private Supplier<Runnable> pools = () -> () -> {};
     private Runnable successors = () -> {};

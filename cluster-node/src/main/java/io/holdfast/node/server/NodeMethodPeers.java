@@ -29,10 +29,10 @@ record NodeMethodPeers(
         implements MethodPushService.Peers {
 
     /** The node's service, running, and asked before each job. */
-    MethodPushService start(RaftClusterStateStore log, NodeRpcClients peers, JobRunner jobs) {
+    MethodPushService start(
+            RaftClusterStateStore log, NodeRpcClients peers, JobRunner jobs, InstantSource clock) {
         MethodPushService service =
-                new MethodPushService(
-                        config, mbr.current(), log::state, peers, this, InstantSource.system());
+                new MethodPushService(config, mbr.current(), log::state, peers, this, clock);
         jobs.preparesWith(service);
         service.start(controller.tempo());
         return service;

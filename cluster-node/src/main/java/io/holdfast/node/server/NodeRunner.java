@@ -2,6 +2,7 @@ package io.holdfast.node.server;
 
 import io.holdfast.node.cli.ServerRunner;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.state.Timing;
 
 /** Implements {@code holdfast server}: runs a node in this process until shutdown. */
 public final class NodeRunner implements ServerRunner {
@@ -14,6 +15,7 @@ public final class NodeRunner implements ServerRunner {
         NodeServer server =
                 NodeServer.start(
                         config,
+                        Timing.REAL,
                         why -> {
                             System.err.println(
                                     "holdfast server " + config.node() + " ends: " + why);

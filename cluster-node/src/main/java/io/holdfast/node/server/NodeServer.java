@@ -68,11 +68,13 @@ import io.holdfast.node.site.SiteSwitchService;
 import io.holdfast.node.site.SiteSwitchSteps;
 import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.site.TopologyManager;
+import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.MasterBackupRecordFile;
 import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.Timing;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.node.stores.DiskSpaceMonitor;
@@ -124,7 +126,7 @@ import org.slf4j.LoggerFactory;
  * A running node: wires its components together and contains no logic of its own. Started by {@code holdfast server}. Closing it
  * stops the components in reverse order.
  */
-final class NodeServer implements AutoCloseable {
+public final class NodeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeServer.class);
 
     private final List<AutoCloseable> started = new ArrayList<>();
@@ -145,11 +147,11 @@ final class NodeServer implements AutoCloseable {
      * @throws IOException with what happened, to which thing, and what to do next
      * @throws ConfigException when what the configuration names is not there
      */
-    static NodeServer start(NodeConfig config, Consumer<String> fatal)
+    public static NodeServer start(NodeConfig config, Timing timing, Consumer<String> fatal)
             throws IOException, ConfigException {
         NodeServer server = new NodeServer(config);
         try {
-            server.wire(fatal);
+            server.wire(timing, fatal);
             return server;
         } catch (IOException | ConfigException | RuntimeException e) {
             server.close();
@@ -173,15 +175,15 @@ final class NodeServer implements AutoCloseable {
         return part;
     }
 
-    private void wire(Consumer<String> fatal) throws IOException, ConfigException {
-        InstantSource clock = InstantSource.system();
+    private void wire(Timing timing, Consumer<String> fatal) throws IOException, ConfigException {
+        InstantSource clock = timing.clock();
         Site site = config.site();
         NodeStartupFiles files = new NodeStartupFiles(config);
         SiteRoleFile role = files.role();
         NodeStoreBinding ownStore = new NodeStoreBinding(config);
         ownStore.requirePresent();
         EpochGuard guard = files.guard(role);
-        TlsMaterial tls = TlsMaterial.load(config.identity());
+        TlsMaterial tls = TlsMaterial.load(config.identity(), clock);
         RevocationList revocations = RevocationList.open(config.data().resolve("revocations"), tls);
         this.revocations = revocations;
         revocations.current(false);
@@ -307,11 +309,13 @@ final class NodeServer implements AutoCloseable {
                 own(new CatalogServer(config, tls, guard, gate, alarms, fatal)).start(log::state);
 
         // Jobs and sites.
-        JobProgressTracker journal = new JobProgressTracker(config.data().resolve("job-logs"));
-        JobRunner jobs = own(new JobRunner(log, peers, journal, alarms));
+        JobProgressTracker journal =
+                new JobProgressTracker(config.data().resolve("job-logs"), clock);
+        JobRunner jobs =
+                own(new JobRunner(log, peers, journal, alarms, timing.of(Timing.Wait.AGENT_LOST)));
         DrProtectionRecorder marker = new DrProtectionRecorder(log, peers);
         marker.distrustsWhile(() -> shipping.isProtectionHurt(watch));
-        CatalogReplicator pump = new CatalogReplicator(log::state, peers, CatalogReplicator.SWEEP);
+        CatalogReplicator pump = new CatalogReplicator(log::state, peers, timing);
         JobScheduler scheduler = new JobScheduler(log::state, clock);
         AtomicReference<CertificateManager> certificatesRef = new AtomicReference<>();
         DiskSpaceMonitor disks =
@@ -321,7 +325,7 @@ final class NodeServer implements AutoCloseable {
                                 config.data().resolve("store"),
                                 config.data().resolve("catalog")),
                         clock);
-        AlertService alerts = new AlertService(config, tls.key(), log, watch, clock);
+        AlertService alerts = new AlertService(config, tls.key(), log, watch, timing);
         Supplier<HostHealthReport> machine =
                 () ->
                         NodeSelfReport.machine(
@@ -405,7 +409,8 @@ final class NodeServer implements AutoCloseable {
                                 watch,
                                 actions,
                                 services,
-                                operations));
+                                operations,
+                                new IdleBackoff(System::nanoTime, timing)));
         controllerRef.set(controller);
         handler.bind(controller);
         WriteAckWaiter acks =
@@ -427,10 +432,10 @@ final class NodeServer implements AutoCloseable {
                         clock);
         DialInListener roaming = own(new DialInListener(config, tls, log::state, alarms));
         WalShipping wal = new WalShipping(log, peers, jobs, journal, clock);
-        AgentLivenessMonitor agents = own(AgentLivenessMonitor.start(site, log::state, clock));
+        AgentLivenessMonitor agents = own(AgentLivenessMonitor.start(site, log::state, timing));
         WebConsoleLauncher console = new WebConsoleLauncher(config);
         NodeMethodPeers around = new NodeMethodPeers(config, mbrFile, watch, controller, nodes);
-        var methods = own(around.start(log, peers, jobs));
+        var methods = own(around.start(log, peers, jobs, clock));
         HealthCollector collector =
                 new HealthCollector(
                         config.node(),

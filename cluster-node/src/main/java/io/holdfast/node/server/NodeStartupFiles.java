@@ -153,7 +153,7 @@ final class NodeStartupFiles {
             throws IOException {
         List<TlsMaterial> others = new ArrayList<>(storageTls.stream().toList());
         if (config.rehearsalIdentity().isPresent()) {
-            others.add(TlsMaterial.load(config.rehearsalIdentity().get()));
+            others.add(TlsMaterial.load(config.rehearsalIdentity().get(), clock));
         }
         Optional<AgentCertIssuer> issuer = Optional.empty();
         if (config.issuer().isPresent()) {

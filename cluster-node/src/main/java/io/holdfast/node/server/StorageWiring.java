@@ -67,7 +67,7 @@ final class StorageWiring {
             InstantSource clock) {
         this.config = config;
         this.started = started;
-        this.data = new ChunkStoreServer(config, started);
+        this.data = new ChunkStoreServer(config, started, clock);
         this.log = log;
         this.guard = guard;
         this.mbr = mbrFile::current;
@@ -88,7 +88,7 @@ final class StorageWiring {
         keyring.follow(log.state());
         copying = data.copyRecord(raft, log, guard, events);
         if (folder.isPresent()) {
-            tls = Optional.of(TlsMaterial.load(config.storageIdentity().orElseThrow()));
+            tls = Optional.of(TlsMaterial.load(config.storageIdentity().orElseThrow(), clock));
             tls.get().obey(revocations);
         }
     }

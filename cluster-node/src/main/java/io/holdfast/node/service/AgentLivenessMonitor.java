@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.Timing;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
@@ -12,6 +13,7 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -38,7 +40,6 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     static final int KNOCKS = 50;
 
     private static final Logger LOG = LoggerFactory.getLogger(AgentLivenessMonitor.class);
-    private static final Duration ROUND = Duration.ofSeconds(30);
 
     /** New agents are tried more often: somebody is installing them, and watches the status. */
     private static final Duration NEW_AGENTS = Duration.ofSeconds(3);
@@ -56,7 +57,8 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     /** Clients without a backup whose agents have answered this node. */
     private final Set<UUID> reached = ConcurrentHashMap.newKeySet();
 
-    private final Thread thread = Thread.ofVirtual().name("agent-watch").unstarted(this::run);
+    private final ExecutorService thread =
+            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("agent-watch").factory());
 
     /** The place of the client whose turn is next. */
     private int next;
@@ -74,20 +76,20 @@ public final class AgentLivenessMonitor implements AutoCloseable {
 
     /** That of a node at a site, running. */
     public static AgentLivenessMonitor start(
-            Site site, Supplier<ClusterState> record, InstantSource clock) {
+            Site site, Supplier<ClusterState> record, Timing timing) {
         AgentLivenessMonitor watch =
-                new AgentLivenessMonitor(site, record, NodeRpcClients::listens, clock);
-        watch.thread.start();
+                new AgentLivenessMonitor(site, record, NodeRpcClients::listens, timing.clock());
+        watch.thread.execute(() -> watch.run(timing.of(Timing.Wait.AGENT_PROBE)));
         return watch;
     }
 
-    private void run() {
+    private void run(Duration period) {
         try {
             long last = System.nanoTime();
             while (true) {
-                Thread.sleep(NEW_AGENTS);
+                Thread.sleep(Collections.min(List.of(NEW_AGENTS, period)));
                 try {
-                    if (System.nanoTime() - last < ROUND.toNanos()) {
+                    if (System.nanoTime() - last < period.toNanos()) {
                         tryNewAgents();
                     } else {
                         last = System.nanoTime();
@@ -221,6 +223,6 @@ public final class AgentLivenessMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        thread.shutdownNow();
     }
 }

@@ -14,6 +14,7 @@ import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.Timing;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Mbr;
@@ -22,7 +23,6 @@ import io.holdfast.standard.Resource;
 import java.security.PrivateKey;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,7 +56,7 @@ public final class AlertService implements AutoCloseable {
             PrivateKey key,
             RaftClusterStateStore log,
             PeerMonitor watch,
-            InstantSource clock) {
+            Timing timing) {
         this.self = config.node();
         this.log = log;
         this.watch = watch;
@@ -66,9 +66,9 @@ public final class AlertService implements AutoCloseable {
                         config.data(),
                         key,
                         log::submit,
-                        scope -> report(scope, clock.instant()),
+                        scope -> report(scope, timing.clock().instant()),
                         threads,
-                        clock);
+                        timing);
     }
 
     /** Sets the API from which reports are read. It is put together after this service has started. */

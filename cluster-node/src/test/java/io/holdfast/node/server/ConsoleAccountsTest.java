@@ -8,6 +8,7 @@ import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.signin.FakeAuthenticator;
 import io.holdfast.node.signin.MockProvider;
+import io.holdfast.node.state.Timing;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
@@ -411,7 +412,9 @@ class ConsoleAccountsTest {
         nodes.put(
                 node,
                 NodeServer.start(
-                        NodeConfig.load(folder.resolve("c/nodes/" + node + "/node.yml")), _ -> {}));
+                        NodeConfig.load(folder.resolve("c/nodes/" + node + "/node.yml")),
+                        Timing.REAL,
+                        _ -> {}));
     }
 
     private String holdfast(String line) {

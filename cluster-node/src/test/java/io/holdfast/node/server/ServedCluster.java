@@ -24,6 +24,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.state.Timing;
 import io.holdfast.replication.proto.site.v1.SiteGrpc;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -115,7 +116,7 @@ public final class ServedCluster implements AutoCloseable {
                         new SecureRandom()),
                 folder.resolve("agent/identity"));
         config = NodeConfig.load(home.resolve("node.yml"));
-        node = NodeServer.start(config, why -> {});
+        node = NodeServer.start(config, Timing.REAL, why -> {});
         node.revocations().current(true);
         try {
             dialIn =

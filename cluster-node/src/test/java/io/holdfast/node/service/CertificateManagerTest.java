@@ -17,6 +17,7 @@ import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.state.Timing;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
@@ -137,7 +138,7 @@ class CertificateManagerTest {
     @Test
     void theAgentOfAClientThatWasRemovedIsRefused() throws Exception {
         var agent = TlsMaterial.load(enrol().resolve("identity")).chain();
-        certificates.start(new IdleBackoff(() -> 0));
+        certificates.start(new IdleBackoff(() -> 0, Timing.REAL));
         await(revocations::isCurrent);
         assertThat(node.judge(agent).id()).isEqualTo(CLIENT.toString());
         revocations.check("agent/probe", Instant.now());
@@ -182,7 +183,7 @@ class CertificateManagerTest {
         try (AgentServer.Agent running =
                 AgentServer.start(AgentConfig.load(agent.resolve("agent.json")))) {
             assertThat(running.identity().id()).isEqualTo(CLIENT.toString());
-            certificates.start(new IdleBackoff(() -> 0));
+            certificates.start(new IdleBackoff(() -> 0, Timing.REAL));
             await(() ->
                     TlsMaterial.load(agent.resolve("identity"))
                             .chain()
@@ -224,7 +225,7 @@ class CertificateManagerTest {
         role = "FENCED";
         start();
         assertThat(revocations.isCurrent()).isFalse();
-        certificates.start(new IdleBackoff(() -> 0));
+        certificates.start(new IdleBackoff(() -> 0, Timing.REAL));
         await(() -> revocations.until("agent/" + CLIENT).isPresent());
         assertThat(revocations.isCurrent()).as("not settled yet").isFalse();
         role = "STANDBY";

@@ -98,7 +98,8 @@ public final class AgentServer implements AgentMain.Program {
                         config,
                         version,
                         Optional.of(
-                                new PushedAgentLauncher.Supervised(sha256, makesWay::countDown)));
+                                new PushedAgentLauncher.Supervised(sha256, makesWay::countDown)),
+                        InstantSource.system());
         Thread stop = new Thread(agent::close, "stop");
         try (agent) {
             Runtime.getRuntime().addShutdownHook(stop);
@@ -177,13 +178,21 @@ public final class AgentServer implements AgentMain.Program {
      *     another agent uses, an address that is taken
      */
     public static Agent start(AgentConfig config) throws IOException {
-        return start(config, VERSION, Optional.empty());
+        return start(config, InstantSource.system());
+    }
+
+    /** Starts an agent with another wall clock. Jobs in child processes keep the system's. */
+    public static Agent start(AgentConfig config, InstantSource clock) throws IOException {
+        return start(config, VERSION, Optional.empty(), clock);
     }
 
     private static Agent start(
-            AgentConfig config, String version, Optional<PushedAgentLauncher.Supervised> ward)
+            AgentConfig config,
+            String version,
+            Optional<PushedAgentLauncher.Supervised> ward,
+            InstantSource clock)
             throws IOException {
-        TlsMaterial tls = TlsMaterial.load(config.identityDir());
+        TlsMaterial tls = TlsMaterial.load(config.identityDir(), clock);
         PeerIdentity identity = tls.identity();
         if (config.clusterId().isPresent()
                 && !config.clusterId().get().equals(identity.cluster())) {
@@ -197,7 +206,7 @@ public final class AgentServer implements AgentMain.Program {
         }
         Files.createDirectories(config.dataDir());
         FileChannel lock = lock(config.dataDir());
-        SecurityAlarmSink alarms = new SecurityAlarmLog(InstantSource.system());
+        SecurityAlarmSink alarms = new SecurityAlarmLog(clock);
         ChannelCache channels = new ChannelCache(tls, alarms);
         MediaAgentService service = null;
         try {
@@ -223,7 +232,7 @@ public final class AgentServer implements AgentMain.Program {
                                     config.workers(),
                                     Runtime.getRuntime().maxMemory(),
                                     version,
-                                    InstantSource.system()));
+                                    clock));
             ward.ifPresent(service.listener()::replacedBy);
             RehearsalService rehearsal =
                     new RehearsalService(
@@ -247,7 +256,7 @@ public final class AgentServer implements AgentMain.Program {
                                             new RequestContextCheck(
                                                     identity.cluster(), guard, alarms),
                                             config.dataDir(),
-                                            InstantSource.system()),
+                                            clock),
                                     DeviceSettingsService.ROLES)
                             .service(
                                     new CredentialUpdateService(tls, revocations, keys),

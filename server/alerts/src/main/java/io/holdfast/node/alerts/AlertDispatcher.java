@@ -4,6 +4,7 @@ import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.AdminReport;
 import io.holdfast.node.api.AdminReportReader;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.Timing;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -12,7 +13,6 @@ import io.holdfast.standard.Resource;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +42,7 @@ public final class AlertDispatcher {
     private final Consumer<StateCommand> record;
     private final Function<AdminReportReader.Scope, AdminReport> reports;
     private final Executor threads;
-    private final InstantSource clock;
+    private final Timing timing;
     private final Map<UUID, AlertOutbox> outboxes = new ConcurrentHashMap<>();
     private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
     private HealthSnapshot.@Nullable Leader leader;
@@ -63,7 +63,7 @@ public final class AlertDispatcher {
             Consumer<StateCommand> record,
             Function<AdminReportReader.Scope, AdminReport> reports,
             Executor threads,
-            InstantSource clock) {
+            Timing timing) {
         this(
                 self,
                 data.resolve("alerts"),
@@ -71,7 +71,7 @@ public final class AlertDispatcher {
                 record,
                 reports,
                 threads,
-                clock);
+                timing);
     }
 
     AlertDispatcher(
@@ -81,14 +81,14 @@ public final class AlertDispatcher {
             Consumer<StateCommand> record,
             Function<AdminReportReader.Scope, AdminReport> reports,
             Executor threads,
-            InstantSource clock) {
+            Timing timing) {
         this.self = self;
         this.books = books;
         this.transport = transport;
         this.record = record;
         this.reports = reports;
         this.threads = threads;
-        this.clock = clock;
+        this.timing = timing;
     }
 
     /**
@@ -112,8 +112,7 @@ public final class AlertDispatcher {
             leader = snapshot.leader();
             leaderSince = now;
         }
-        PendingAlerts pending =
-                new PendingAlerts(self, snapshot, now.minus(leaderSince), clock.instant());
+        PendingAlerts pending = new PendingAlerts(self, snapshot, now.minus(leaderSince), timing);
         for (VersionedResource alert : alerts) {
             if (busy.add(alert.resource().id())) {
                 threads.execute(() -> serve(alert.resource(), pending, now));
@@ -143,7 +142,8 @@ public final class AlertDispatcher {
                                 transport,
                                 new SentAlertsFile(books.resolve(id + ".json")),
                                 record,
-                                reports));
+                                reports,
+                                timing.of(Timing.Wait.ALERT_RETRY)));
     }
 
     /** The alerts that this node cannot send, by name. */

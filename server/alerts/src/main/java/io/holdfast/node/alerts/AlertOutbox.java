@@ -41,8 +41,8 @@ final class AlertOutbox {
     private final DeferredMailQueue deferred;
     private final Consumer<StateCommand> record;
     private final Function<AdminReportReader.Scope, AdminReport> reports;
-    private final AlertRateLimiter pacing = new AlertRateLimiter();
-    private final AlertRateLimiter reportPacing = new AlertRateLimiter();
+    private final AlertRateLimiter pacing;
+    private final AlertRateLimiter reportPacing;
 
     /** What was sent, until the cluster state is seen to have it. */
     private List<StateCommand.AlertTold> unnoted = List.of();
@@ -56,7 +56,10 @@ final class AlertOutbox {
             AlertTransport transport,
             SentAlertsFile own,
             Consumer<StateCommand> record,
-            Function<AdminReportReader.Scope, AdminReport> reports) {
+            Function<AdminReportReader.Scope, AdminReport> reports,
+            Duration firstRetry) {
+        this.pacing = new AlertRateLimiter(firstRetry);
+        this.reportPacing = new AlertRateLimiter(firstRetry);
         this.id = id;
         this.transport = transport;
         this.own = own;

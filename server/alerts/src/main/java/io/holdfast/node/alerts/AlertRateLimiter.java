@@ -18,7 +18,6 @@ final class AlertRateLimiter {
     /** What comes back within so long after it was over has to stay away as long the next time. */
     static final Duration FLAPS = Duration.ofHours(2);
 
-    private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
     private static final int MOST_DOUBLINGS = 5;
 
     /** Of what was told to be over, when that was, or when it was seen since. */
@@ -29,6 +28,11 @@ final class AlertRateLimiter {
     private final Bucket messages = TokenBucketFactory.full(BURST, EVERY, () -> nowNanos);
     private Duration retryAt = Duration.ZERO;
     private int failures;
+    private final Duration firstRetry;
+
+    AlertRateLimiter(Duration firstRetry) {
+        this.firstRetry = firstRetry;
+    }
 
     /** These are wrong now. */
     void saw(List<AlertLine> wrong, Duration now) {
@@ -67,7 +71,7 @@ final class AlertRateLimiter {
     }
 
     void failed(Duration now) {
-        retryAt = now.plus(FIRST_RETRY.multipliedBy(1L << failures));
+        retryAt = now.plus(firstRetry.multipliedBy(1L << failures));
         failures = Math.min(failures + 1, MOST_DOUBLINGS);
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.node.alerts;
 
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.Timing;
 import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;
@@ -27,10 +28,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** The problems that a node must report, their recipients, and those whose state it cannot know. Pure. */
+/** The problems that a node must report, their recipients, and those whose state it cannot know. */
 final class PendingAlerts {
-    /** An election, or a move of the active site, is over by then. */
-    static final Duration LEADERLESS = Duration.ofSeconds(20);
 
     /** A new leader has asked all nodes, stores and catalogs by then. */
     static final Duration LEARNS = Duration.ofMinutes(2);
@@ -56,7 +55,8 @@ final class PendingAlerts {
     private final Set<UUID> running;
 
     /** @param lasted for how long {@link HealthSnapshot#leader} has been what it is */
-    PendingAlerts(String self, HealthSnapshot snapshot, Duration lasted, Instant now) {
+    PendingAlerts(String self, HealthSnapshot snapshot, Duration lasted, Timing timing) {
+        Instant now = timing.clock().instant();
         this.self = self;
         this.snapshot = snapshot;
         this.state = snapshot.state();
@@ -81,7 +81,8 @@ final class PendingAlerts {
                     .filter(n -> !explained.contains(n.next()))
                     .forEach(this::add);
         }
-        if (snapshot.leader() == HealthSnapshot.Leader.NONE && lasted.compareTo(LEADERLESS) >= 0) {
+        if (snapshot.leader() == HealthSnapshot.Leader.NONE
+                && lasted.compareTo(timing.of(Timing.Wait.NO_LEADER_ALERT)) >= 0) {
             Optional<Need> why =
                     snapshot.needs().stream()
                             .filter(n -> WHY_NO_LEADER.contains(n.kind()))

@@ -11,6 +11,7 @@ import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.state.Timing;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -144,7 +145,8 @@ class AlertDispatcherTest {
                                 this::write,
                                 this::report,
                                 Runnable::run,
-                                () -> Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS)));
+                                Timing.REAL.withClock(() ->
+                                        Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS))));
     }
 
     /** The subjects of what is sent in so many minutes in which these needs stand. */

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -64,6 +65,7 @@ public final class JobProgressTracker {
 
     private final Path folder;
     private final long mostOnDisk;
+    private final InstantSource clock;
 
     /** Those that were asked for last are the last ones. */
     private final LinkedHashMap<UUID, TrackedJob> jobs = new LinkedHashMap<>(64, 0.75f, true);
@@ -76,11 +78,12 @@ public final class JobProgressTracker {
 
     private int running;
 
-    public JobProgressTracker(Path folder) {
-        this(folder, MAX_DISK_BYTES);
+    public JobProgressTracker(Path folder, InstantSource clock) {
+        this(folder, MAX_DISK_BYTES, clock);
     }
 
-    JobProgressTracker(Path folder, long mostOnDisk) {
+    JobProgressTracker(Path folder, long mostOnDisk, InstantSource clock) {
+        this.clock = clock;
         this.mostOnDisk = mostOnDisk;
         try {
             this.folder = Files.createDirectories(folder);
@@ -148,9 +151,7 @@ public final class JobProgressTracker {
         heard.progress = progress;
         heard.samples.add(
                 new JobSearchApi.Sample(
-                        System.currentTimeMillis(),
-                        progress.getBytesRead(),
-                        progress.getBytesNew()));
+                        clock.millis(), progress.getBytesRead(), progress.getBytesNew()));
     }
 
     /** Its counts over time; none of a job that this process did not follow. */

@@ -53,7 +53,6 @@ public final class JobRunner implements AutoCloseable {
     private static final Duration CALL = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
-    private static final Duration AGENT_LOST_AFTER = Duration.ofSeconds(60);
 
     /** Enough for an agent that a script has started just before. */
     private static final Duration NEW_AGENT_LOST_AFTER = Duration.ofSeconds(5);
@@ -80,8 +79,8 @@ public final class JobRunner implements AutoCloseable {
     private volatile Preparation preparation = (_, _) -> {};
     private volatile boolean working;
 
-    /** How long an agent may answer with a higher epoch that no node tells of. */
-    private final Supplier<Duration> overtakenAfter;
+    /** How long an agent may be silent, or answer with a higher epoch that no node tells of. */
+    private final Supplier<Duration> agentLostAfter;
 
     /** What is done with a job's agent before it is given the order. */
     public interface Preparation {
@@ -150,8 +149,9 @@ public final class JobRunner implements AutoCloseable {
             RaftClusterStateStore log,
             NodeRpcClients peers,
             JobProgressTracker journal,
-            SecurityAlarmSink alarms) {
-        this(log, peers, journal, alarms, JobFinalizer.LOST_AFTER, () -> AGENT_LOST_AFTER);
+            SecurityAlarmSink alarms,
+            Duration agentLostAfter) {
+        this(log, peers, journal, alarms, JobFinalizer.LOST_AFTER, () -> agentLostAfter);
     }
 
     JobRunner(
@@ -160,8 +160,8 @@ public final class JobRunner implements AutoCloseable {
             JobProgressTracker journal,
             SecurityAlarmSink alarms,
             Duration lostAfter,
-            Supplier<Duration> overtakenAfter) {
-        this.overtakenAfter = overtakenAfter;
+            Supplier<Duration> agentLostAfter) {
+        this.agentLostAfter = agentLostAfter;
         this.log = log;
         this.peers = peers;
         this.capacities = new StorageCapacityCache(peers);
@@ -444,7 +444,7 @@ public final class JobRunner implements AutoCloseable {
                 return;
             } catch (HigherEpoch e) {
                 // Which epoch it is, only nodes say, and they are asked all the time.
-                if (System.nanoTime() - follower.silentSince > overtakenAfter.get().toNanos()) {
+                if (System.nanoTime() - follower.silentSince > agentLostAfter.get().toNanos()) {
                     refuseOvertaken(record.get(), e);
                     return;
                 }
@@ -460,7 +460,7 @@ public final class JobRunner implements AutoCloseable {
                 if (silent
                         > (unreached && follower.failsFast
                                         ? NEW_AGENT_LOST_AFTER
-                                        : AGENT_LOST_AFTER)
+                                        : agentLostAfter.get())
                                 .toNanos()) {
                     ends.refuse(
                             record.get(),

@@ -174,7 +174,7 @@ public final class RehearsalRunner implements AutoCloseable {
                                                 + " and enrol the node again: holdfast node enrol "
                                                 + config.node()));
         try {
-            TlsMaterial tls = TlsMaterial.load(identity);
+            TlsMaterial tls = TlsMaterial.load(identity, clock);
             if (!tls.identity().role().equals(PeerIdentity.REHEARSAL)) {
                 throw new IOException(
                         identity + " is of role " + tls.identity().role() + ", not rehearsal");

@@ -92,7 +92,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private final AtomicLong majorityAt = new AtomicLong(System.nanoTime() - LONG_AGO);
     private final AtomicLong questions = new AtomicLong();
     private final AtomicBoolean takingBack = new AtomicBoolean();
-    private final IdleBackoff backoff = new IdleBackoff(System::nanoTime);
+    private final IdleBackoff backoff;
     private volatile @Nullable Site preferred;
     private volatile SiteState state;
     private volatile String problem = "";
@@ -110,7 +110,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             SiteDependencies.PeerReports watch,
             SiteDependencies.Steps actions,
             SiteDependencies.Services services,
-            SiteSwitchService operations) {
+            SiteSwitchService operations,
+            IdleBackoff backoff) {
+        this.backoff = backoff;
         this.config = config;
         this.cluster = cluster;
         this.roleFile = roleFile;
@@ -145,7 +147,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                         lineage,
                         guard.max(),
                         actions.promisedTo(),
-                        System.currentTimeMillis()));
+                        System.currentTimeMillis())); // unique per start, unlike a test's clock
         decider = Thread.ofPlatform().name("site-machine").start(this::decide);
         watcher =
                 Thread.ofVirtual()

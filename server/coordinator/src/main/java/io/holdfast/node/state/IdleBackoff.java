@@ -18,12 +18,14 @@ public final class IdleBackoff implements RaftHostEventListener {
     public static final Duration SETTLES = Duration.ofSeconds(30);
 
     private final LongSupplier nanos;
+    private final long maxPauseNanos;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition stirred = lock.newCondition();
     private volatile long stirredAt;
 
     /** Just stirred, by a monotonic clock of nanoseconds. */
-    public IdleBackoff(LongSupplier nanos) {
+    public IdleBackoff(LongSupplier nanos, Timing timing) {
+        this.maxPauseNanos = timing.of(Timing.Wait.MAX_LOOP_PAUSE).toNanos();
         this.nanos = nanos;
         this.stirredAt = nanos.getAsLong();
     }
@@ -52,12 +54,12 @@ public final class IdleBackoff implements RaftHostEventListener {
      */
     public void rest(Duration busy, Duration calm) throws InterruptedException {
         if (!isCalm()) {
-            Thread.sleep(busy);
+            Thread.sleep(Duration.ofNanos(Math.min(busy.toNanos(), maxPauseNanos)));
             return;
         }
         lock.lockInterruptibly();
         try {
-            long left = calm.toNanos();
+            long left = Math.min(calm.toNanos(), maxPauseNanos);
             while (left > 0 && isCalm()) {
                 left = stirred.awaitNanos(left);
             }

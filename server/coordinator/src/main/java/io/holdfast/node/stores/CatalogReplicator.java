@@ -12,6 +12,7 @@ import io.holdfast.catalog.PageToken;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.Timing;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -44,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * every {@link #RETRY}. Runs on the active leader; cost of an idle round: one status call for each catalog and site.
  *
  * <p>A database that is new gets what the other site's one lists, before it follows that outbox; where no other site answers, what
- * the cluster state still knows. Where several local catalogs are one at DR, each gets its own clients' rows. Every {@link #SWEEP},
+ * the cluster state still knows. Where several local catalogs are one at DR, each gets its own clients' rows. Periodically,
  * {@link CatalogPruner} deletes what nobody needs any more.
  */
 public final class CatalogReplicator {
@@ -54,9 +55,6 @@ public final class CatalogReplicator {
 
     /** Between two copies into a database whose site has not all the pieces yet. */
     private static final Duration COPY = Duration.ofSeconds(15);
-
-    /** Between two sweeps, as the product has it. */
-    public static final Duration SWEEP = Duration.ofMinutes(1);
 
     private final Supplier<ClusterState> record;
     private final NodeRpcClients peers;
@@ -71,15 +69,14 @@ public final class CatalogReplicator {
     private final Map<Link, Set<UUID>> leftOut = new ConcurrentHashMap<>();
 
     private final CatalogPruner sweep;
-    private final Duration sweepEvery;
+    private final Timing timing;
 
     /** @param record its newest state here; while this node leads, with all that any leader before had written */
-    public CatalogReplicator(
-            Supplier<ClusterState> record, NodeRpcClients peers, Duration sweepEvery) {
+    public CatalogReplicator(Supplier<ClusterState> record, NodeRpcClients peers, Timing timing) {
         this.record = record;
         this.peers = peers;
         this.sweep = new CatalogPruner(record, peers);
-        this.sweepEvery = sweepEvery;
+        this.timing = timing;
     }
 
     /** A catalog's database at a site. */
@@ -146,8 +143,8 @@ public final class CatalogReplicator {
             level = false;
             here.ifPresent(end -> remember(lookup, end));
         }
-        outages.round(silent, System.currentTimeMillis() * 1_000);
-        if (level && isDue(sweep, sweepEvery)) {
+        outages.round(silent, timing.clock().millis() * 1_000);
+        if (level && isDue(sweep, timing.of(Timing.Wait.CATALOG_SWEEP))) {
             try {
                 sweep.run(lookup);
             } catch (RemoteException | ApiException e) {

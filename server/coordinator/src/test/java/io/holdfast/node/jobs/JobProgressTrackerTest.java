@@ -10,6 +10,7 @@ import io.holdfast.node.api.JobView;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
@@ -33,7 +34,8 @@ class JobProgressTrackerTest {
 
     @Test
     void anUnknownJobHasNothing() {
-        JobProgressTracker.View view = new JobProgressTracker(temp.resolve("jobs")).view(job(1));
+        JobProgressTracker.View view =
+                new JobProgressTracker(temp.resolve("jobs"), InstantSource.system()).view(job(1));
         assertThat(view.progress()).isEqualTo(Progress.getDefaultInstance());
         assertThat(view.outcome()).isNull();
         assertThat(view.seconds()).isZero();
@@ -42,7 +44,7 @@ class JobProgressTrackerTest {
 
     @Test
     void tellsWhatWasHeardLast() {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         Progress progress = Progress.newBuilder().setFiles(2).build();
         Outcome outcome = Outcome.newBuilder().setState(Outcome.State.COMPLETED).build();
         journal.attach(job(1), "in", "out");
@@ -61,7 +63,7 @@ class JobProgressTrackerTest {
 
     @Test
     void linesSurviveOnDisk() {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.line(job(1), line(LogLine.Level.INFO, "", "begins"));
         journal.line(job(1), line(LogLine.Level.WARNING, "/a \"b\"\n\\ä", "two\nlines\u0000\t"));
         journal.error(job(1), "broken");
@@ -71,7 +73,7 @@ class JobProgressTrackerTest {
                         new JobView.LogLine("INFO", "", "begins"),
                         new JobView.LogLine("WARNING", "/a \"b\"\n\\ä", "two\nlines\u0000\t"),
                         new JobView.LogLine("ERROR", "", "broken"));
-        assertThat(new JobProgressTracker(temp).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
                 .isEqualTo(journal.view(job(1)).lines());
     }
 
@@ -87,7 +89,7 @@ class JobProgressTrackerTest {
                         new JobView.LogLine("WARNING", "/a", "vanished"),
                         new JobView.LogLine("WARNING", "/a", "vanished"),
                         new JobView.LogLine("INFO", "", "ends"));
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.attach(job(1), "in", "out");
         List.of(first, twice).forEach(l -> journal.line(job(1), l));
         journal.attach(job(1), "in", "out");
@@ -95,12 +97,13 @@ class JobProgressTrackerTest {
         assertThat(journal.view(job(1)).lines()).isEqualTo(all.subList(0, 3));
         assertThat(journal.heardEnd(job(1))).isFalse();
 
-        JobProgressTracker restarted = new JobProgressTracker(temp);
+        JobProgressTracker restarted = new JobProgressTracker(temp, InstantSource.system());
         restarted.attach(job(1), "in", "out");
         assertThat(restarted.view(job(1)).lines()).isEqualTo(all.subList(0, 3));
         List.of(first, twice, twice, last).forEach(l -> restarted.line(job(1), l));
         assertThat(restarted.view(job(1)).lines()).isEqualTo(all);
-        assertThat(new JobProgressTracker(temp).view(job(1)).lines()).isEqualTo(all);
+        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
+                .isEqualTo(all);
         restarted.outcome(job(1), Outcome.getDefaultInstance());
         assertThat(restarted.heardEnd(job(1))).isTrue();
     }
@@ -108,7 +111,7 @@ class JobProgressTrackerTest {
     /** An agent that was restarted has forgotten what it told: both stand, in the order heard. */
     @Test
     void linesOfAnAgentThatBeganAnewAreAdded() {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.attach(job(1), "in", "out");
         journal.line(job(1), line(LogLine.Level.INFO, "", "one"));
         journal.attach(job(1), "in", "out");
@@ -134,10 +137,10 @@ class JobProgressTrackerTest {
 
     @Test
     void aDamagedLineIsShownAndHidesNoOther() throws Exception {
-        new JobProgressTracker(temp).error(job(1), "broken");
+        new JobProgressTracker(temp, InstantSource.system()).error(job(1), "broken");
         Path file = temp.resolve(job(1) + ".log");
         Files.writeString(file, "{\"level\":\"INFO\"}\n{\"lev\n" + Files.readString(file));
-        assertThat(new JobProgressTracker(temp).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
                 .containsExactly(
                         new JobView.LogLine("WARNING", "", "unreadable line: {\"level\":\"INFO\"}"),
                         new JobView.LogLine("WARNING", "", "unreadable line: {\"lev"),
@@ -147,7 +150,7 @@ class JobProgressTrackerTest {
     @Test
     void aFileThatIsNoTextIsAWarning() throws Exception {
         Files.write(temp.resolve(job(1) + ".log"), new byte[] {(byte) 0xff, (byte) 0xfe, 10});
-        assertThat(new JobProgressTracker(temp).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
                 .singleElement()
                 .satisfies(l -> assertThat(l.level()).isEqualTo("WARNING"))
                 .satisfies(l -> assertThat(l.message()).startsWith("unreadable"));
@@ -155,7 +158,7 @@ class JobProgressTrackerTest {
 
     @Test
     void tooManyLinesAreCountedAndNotKept() throws Exception {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         for (int i = 0; i < JobProgressTracker.MAX_LINES + 7; i++) {
             journal.error(job(1), "line " + i);
         }
@@ -168,13 +171,13 @@ class JobProgressTrackerTest {
         try (var lines = Files.lines(temp.resolve(job(1) + ".log"))) {
             assertThat(lines).hasSize(JobProgressTracker.MAX_LINES);
         }
-        assertThat(new JobProgressTracker(temp).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
                 .hasSize(JobProgressTracker.MAX_LINES);
     }
 
     @Test
     void longLinesAreCountedToo() {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         String line = "x".repeat(JobProgressTracker.MAX_JOB_BYTES / 9);
         for (int i = 0; i < 6; i++) {
             journal.error(job(1), i + line.substring(1));
@@ -186,7 +189,7 @@ class JobProgressTrackerTest {
 
     @Test
     void theLinesOfAllJobsStayWithinTheirMemory() {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         for (int i = 0; i < 1_000; i++) {
             journal.error(job(0), Integer.toString(i));
         }
@@ -205,7 +208,7 @@ class JobProgressTrackerTest {
 
     @Test
     void longLogsPushNoOtherJobOutOfMemory() {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.attach(job(0), "in", "out");
         for (int n = 1; n <= 40; n++) {
             journal.error(job(n), "x".repeat(1 << 20));
@@ -216,7 +219,7 @@ class JobProgressTrackerTest {
 
     @Test
     void theJobLeastRecentlyUsedLeavesMemoryAndItsLinesStay() {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         for (int i = 0; i < JobProgressTracker.MAX_JOBS; i++) {
             journal.attach(job(i), "in", "out");
         }
@@ -252,7 +255,7 @@ class JobProgressTrackerTest {
                 said.setField(field, value);
             }
         }
-        JobProgressTracker kept = new JobProgressTracker(logs);
+        JobProgressTracker kept = new JobProgressTracker(logs, InstantSource.system());
         UUID job = UUID.randomUUID();
         kept.outcome(job, AgentReportTruncator.brief(said.build()));
         assertThat(kept.view(job).outcome().getSerializedSize()).isLessThan(5_000);
@@ -263,7 +266,7 @@ class JobProgressTrackerTest {
     void longLogsDoNotFillTheDiskAndTakeNoShortOne() throws Exception {
         Path logs = temp.resolve("jobs");
         long most = 1 << 20;
-        JobProgressTracker journal = new JobProgressTracker(logs, most);
+        JobProgressTracker journal = new JobProgressTracker(logs, most, InstantSource.system());
         UUID honest = new UUID(1, 0);
         journal.error(honest, "x".repeat(5_000));
         for (int job = 1; job <= 10; job++) {
@@ -277,7 +280,7 @@ class JobProgressTrackerTest {
             assertThat(files.mapToLong(file -> file.toFile().length()).sum())
                     .isLessThan(most + most / 8);
         }
-        JobProgressTracker next = new JobProgressTracker(logs, most);
+        JobProgressTracker next = new JobProgressTracker(logs, most, InstantSource.system());
         assertThat(next.view(honest).lines().getFirst().message()).hasSize(5_000);
         assertThat(IntStream.rangeClosed(1, 10).mapToObj(job -> next.view(new UUID(1, job))))
                 .anyMatch(view -> view.lines().getFirst().message().contains("removed"));
@@ -285,15 +288,16 @@ class JobProgressTrackerTest {
 
     @Test
     void aListOfJobsReadsNoLog() {
-        new JobProgressTracker(temp).error(job(1), "long ago");
-        assertThat(new JobProgressTracker(temp).brief(job(1)).lines()).isEmpty();
+        new JobProgressTracker(temp, InstantSource.system()).error(job(1), "long ago");
+        assertThat(new JobProgressTracker(temp, InstantSource.system()).brief(job(1)).lines())
+                .isEmpty();
     }
 
     /** A pipe stands for a log that takes long to read. The reader must open it only once, unlike {@code Files.lines}. */
     @Test
     @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void whoReadsAnOldLogHoldsUpNoRunningJob() throws Exception {
-        JobProgressTracker journal = new JobProgressTracker(temp);
+        JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         Path log = temp.resolve(job(1) + ".log");
         assertThat(new ProcessBuilder("mkfifo", log.toString()).start().waitFor()).isZero();
         try (ExecutorService threads = Executors.newCachedThreadPool()) {

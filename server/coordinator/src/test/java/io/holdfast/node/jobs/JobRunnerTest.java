@@ -252,7 +252,7 @@ class JobRunnerTest {
                                 TestCluster::mbr,
                                 alarms,
                                 InstantSource.system()));
-        journal = new JobProgressTracker(temp.resolve("logs"));
+        journal = new JobProgressTracker(temp.resolve("logs"), InstantSource.system());
         JobRunner runner =
                 own(new JobRunner(log, peers, journal, alarms, lostAfter, () -> overtakenAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());

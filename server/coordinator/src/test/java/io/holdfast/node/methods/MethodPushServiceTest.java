@@ -20,6 +20,7 @@ import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.state.Timing;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Release;
@@ -201,7 +202,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
         assertThat(parts).hasValue(1);
 
         now = now.plus(Duration.ofMinutes(1));
-        service.start(new IdleBackoff(System::nanoTime));
+        service.start(new IdleBackoff(System::nanoTime, Timing.REAL));
         installs.acquire();
         assertThat(has.getVersion()).isEqualTo("1.0");
     }

@@ -17,6 +17,7 @@ import io.holdfast.node.state.RealSites;
 import io.holdfast.node.state.RealSites.Piece;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.state.Timing;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.replication.state.ExpiredPiece;
@@ -161,7 +162,11 @@ class LeftoverPiecesTest {
         Piece unheardOf = sites.ofNoJob(TestCluster.CRIT, 3);
         Piece[] all = {handedOver, interrupted, unheardOf};
         lead();
-        CatalogReplicator pump = new CatalogReplicator(log::state, peers, Duration.ofDays(1));
+        CatalogReplicator pump =
+                new CatalogReplicator(
+                        log::state,
+                        peers,
+                        Timing.REAL.with(Timing.Wait.CATALOG_SWEEP, Duration.ofDays(1)));
         assertThat(pump.round()).isTrue();
         sites.dr.stores(all).lists(all);
         assertThatThrownBy(this::expireClient)

@@ -8,7 +8,9 @@ import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.state.Timing;
 import io.holdfast.replication.raft.CommittedWrite;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.ship.ShipReport;
@@ -115,7 +117,8 @@ public final class FakeSite
                         this,
                         this,
                         this,
-                        operations);
+                        operations,
+                        new IdleBackoff(System::nanoTime, Timing.REAL));
     }
 
     /** A site of one member in the two-node cluster of the worked example, with short times. */

@@ -16,7 +16,7 @@ class IdleBackoffTest {
     private static final Duration NEVER = Duration.ofDays(1);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final IdleBackoff backoff = new IdleBackoff(nanos::get);
+    private final IdleBackoff backoff = new IdleBackoff(nanos::get, Timing.REAL);
 
     @Test
     void aNodeThatWasJustStirredTakesTheShortPause() throws Exception {

@@ -16,6 +16,7 @@ import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.state.Timing;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
@@ -197,7 +198,10 @@ class CatalogReplicatorTest {
     }
 
     private CatalogReplicator pumpOfANewLeader() {
-        return new CatalogReplicator(() -> cluster.state(), peers(), Duration.ZERO);
+        return new CatalogReplicator(
+                () -> cluster.state(),
+                peers(),
+                Timing.REAL.with(Timing.Wait.CATALOG_SWEEP, Duration.ofNanos(1)));
     }
 
     @Test

@@ -32,6 +32,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -50,7 +51,7 @@ class ApiViewFactoryTest {
 
     @BeforeEach
     void open() {
-        journal = new JobProgressTracker(temp);
+        journal = new JobProgressTracker(temp, InstantSource.system());
     }
 
     private JobView view(TestCluster cluster, JobRecord job, boolean shown, boolean withLog) {

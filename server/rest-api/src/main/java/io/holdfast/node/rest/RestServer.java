@@ -84,7 +84,7 @@ public final class RestServer implements AutoCloseable {
                 api,
                 alarms,
                 audit,
-                InstantSource.system(),
+                InstantSource.system(), // by which RestClient signs
                 portals);
     }
 

@@ -55,8 +55,6 @@ import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
@@ -200,13 +198,13 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         this.namespace = namespace;
 
         this.check = new RequestContextCheck(tls.identity().cluster(), guard, alarms, namespace);
-        this.tickets = new JobTickets(tls, check, namespace, alarms, InstantSource.system());
+        this.tickets = new JobTickets(tls, check, namespace, alarms, tls.clock());
         this.budgets =
                 new ClientBudgets(
                         limits,
                         resource -> FreeSpace.of(store.usage(), resource),
                         nanoClock,
-                        Instant.now());
+                        tls.clock().instant());
         this.time = new RequestTimeThrottle(budgets, alarms, LockSupport::parkNanos);
         this.sessions =
                 new StorageSessionRegistry(

@@ -88,9 +88,9 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                                 "Choose one on its page under Clients."));
     }
 
-    private static long endOf(String day) {
+    private long endOf(String day) {
         return ChronoUnit.MICROS.between(
-                Instant.EPOCH, TimeParser.parse(day, Instant.now(), ZoneId.systemDefault()).last());
+                Instant.EPOCH, TimeParser.parse(day, visit.now(), ZoneId.systemDefault()).last());
     }
 
     private CatalogApi.PieceList listed(String client, @Nullable Long until) {
