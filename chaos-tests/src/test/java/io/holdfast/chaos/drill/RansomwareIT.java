@@ -172,12 +172,23 @@ class RansomwareIT extends ConsoleFixture {
                 done
                 """
                         + log);
-        // Four working days, each of up to fifty commits of this checkout, in a repository of its
-        // own.
+        // Four working days in a repository of 230 files. Each day rewrites all of them, edits a
+        // quarter and adds ten. Git's compressed objects are what could pass for encrypted.
         String commit =
                 """
-                rm -rf ./*
-                git -C $CHECKOUT archive $(git -C $CHECKOUT rev-list -n $((201 - 50 * DAY)) HEAD | tail -1) docs standard mode-switch | tar -x
+                rm -rf ./*; mkdir src{0..19}
+                awk -v day=$DAY 'function draw(n) { seed = seed * 48271 % 2147483647; return seed % n }
+                BEGIN {
+                    for (f = 1; f <= 230 + 10 * day; f++) {
+                        seed = f; file = "src" (f % 20) "/" f ".txt"
+                        for (line = 10 + draw(20) ^ 2 * 2; line > 0; line--) {
+                            edited = f % 4 < day && line % 5 == 0
+                            printf "value%d = call%d(%x);\\n", draw(99), draw(99), draw(65536) + edited >file
+                        }
+                        close(file)
+                    }
+                }'
+                export GIT_{AUTHOR,COMMITTER}_DATE=2026-01-1${DAY}T12:00:00Z
                 git add -A; git -c user.name=test -c user.email=test@example.org commit -q --allow-empty -m $DAY
                 ((DAY != 3)) || git gc -q
                 """;
