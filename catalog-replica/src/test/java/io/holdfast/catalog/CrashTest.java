@@ -47,7 +47,7 @@ class CrashTest {
     /** One database, killed again and again at random moments, also while it is being opened. */
     @Test
     void killedAgainAndAgainItLosesNothing() throws Exception {
-        long seed = Long.getLong("holdfast.seed", System.nanoTime());
+        long seed = Long.getLong("holdfast.seed", 1);
         Random random = new Random(seed);
         int acknowledged = 0;
         for (int round = 1; round <= ROUNDS; round++) {

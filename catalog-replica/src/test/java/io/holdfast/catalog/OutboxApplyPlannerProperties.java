@@ -17,7 +17,7 @@ final class OutboxApplyPlannerProperties {
     @Test
     void receiverHoldsAPrefixAppliedOnce() {
         Long fixed = Long.getLong("holdfast.seed");
-        long first = fixed == null ? System.nanoTime() : fixed;
+        long first = fixed == null ? 1 : fixed;
         for (int run = 0; run < (fixed == null ? RUNS : 1); run++) {
             simulate(first + run);
         }

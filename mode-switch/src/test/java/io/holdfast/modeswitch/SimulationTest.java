@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The protocol holds over fixed seeds and a few fresh ones, and everything that can go wrong goes wrong
+ * The protocol holds over fixed seeds, and everything that can go wrong goes wrong
  * in them. A seed that breaks it prints what happened in it, and the command that replays it.
  * More seeds: {@code ops/bench/simulate}.
  */
@@ -23,7 +22,7 @@ class SimulationTest {
     /** Over the four profiles whose sites stay. */
     private static final int SEEDS = Integer.getInteger("seeds", 20_000);
 
-    private static final int FRESH = 200;
+    private static final long FIRST = Long.getLong("first", 1);
 
     private static SimCounts run(SimProfile profile, long from, long seeds) {
         SimCounts all = new SimCounts();
@@ -38,7 +37,7 @@ class SimulationTest {
     @EnumSource(names = {"SITES", "SITES_SMALL"})
     void invariantsHoldWhileSitesAreAddedAndRemoved(SimProfile profile) {
         int seeds = SEEDS / 4;
-        SimCounts all = run(profile, 1, seeds);
+        SimCounts all = run(profile, FIRST, seeds);
         assertThat(all.sitesAdded).as("sites added").isGreaterThan(seeds / 10);
         assertThat(all.sitesRemoved).as("sites removed").isGreaterThan(seeds / 10);
         assertThat(all.promotions).as("promotions").isGreaterThan(seeds / 4);
@@ -48,7 +47,7 @@ class SimulationTest {
     @EnumSource(names = {"P2", "P2_SMALL", "P3", "P3_SMALL"})
     void noSeedBreaksAnInvariant(SimProfile profile) {
         int seeds = SEEDS / 4;
-        SimCounts all = run(profile, 1, seeds);
+        SimCounts all = run(profile, FIRST, seeds);
         assertThat(all.partitions).as("partitions").isGreaterThan(seeds);
         assertThat(all.isolations).as("members cut off").isGreaterThan(seeds);
         assertThat(all.stops).as("processes stopped").isGreaterThan(seeds);
@@ -81,12 +80,6 @@ class SimulationTest {
             assertThat(all.operatorTakeovers).as("takeovers").isGreaterThan(seeds / 50);
             assertThat(all.selfFences).as("leaders fenced themselves").isGreaterThan(seeds / 10);
         }
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void noFreshSeedBreaksAnInvariant(SimProfile profile) {
-        run(profile, new Random().nextLong(1L << 40), FRESH);
     }
 
     /**

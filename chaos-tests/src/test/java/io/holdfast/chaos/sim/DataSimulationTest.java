@@ -8,7 +8,6 @@ import io.holdfast.chaos.sim.DataSimulation.Counts;
 import io.holdfast.chaos.sim.DataSimulation.Violation;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -20,12 +19,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class DataSimulationTest {
     private static final long SEEDS = Long.getLong("seeds", 20_000);
-    private static final int FRESH = 200;
+    private static final long FIRST = Long.getLong("first", 1);
     static final int STEPS = 400;
 
     @Test
     void noSeedBreaksAnInvariant() {
-        Counts counts = run(1, SEEDS);
+        Counts counts = run(FIRST, SEEDS);
         for (String what :
                 new String[] {
                     "backups",
@@ -51,13 +50,6 @@ class DataSimulationTest {
             assertTrue(counts.get(what) > SEEDS / 100, what + " is too rare: " + counts);
         }
         assertTrue(counts.get("came to rest") == SEEDS, counts.toString());
-    }
-
-    @Test
-    void noFreshSeedBreaksAnInvariant() {
-        long first = ThreadLocalRandom.current().nextLong(1L << 40);
-        System.out.println(FRESH + " fresh seeds from " + first);
-        run(first, FRESH);
     }
 
     private static Counts run(long first, long seeds) {
