@@ -2,10 +2,12 @@ package io.holdfast.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.common.Waits;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -57,10 +59,10 @@ class CrashTest {
                 if (random.nextInt(4) == 0) {
                     Thread.sleep(random.nextInt(900)); // while it is being opened
                 } else {
-                    int more = 1 + random.nextInt(40);
-                    while (last(told) < acknowledged + more && process.isAlive()) {
-                        Thread.sleep(2);
-                    }
+                    int wanted = acknowledged + 1 + random.nextInt(40);
+                    Waits.await()
+                            .pollInterval(Duration.ofMillis(2))
+                            .until(() -> last(told) >= wanted || !process.isAlive());
                 }
             } finally {
                 process.destroyForcibly().waitFor();

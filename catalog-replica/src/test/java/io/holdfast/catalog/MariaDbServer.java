@@ -1,5 +1,6 @@
 package io.holdfast.catalog;
 
+import io.holdfast.common.Waits;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.TerminalFailureException;
 
 /** A private mariadbd from the system's package, on a free loopback port, in its own folder. */
 final class MariaDbServer implements AutoCloseable {
@@ -111,16 +114,21 @@ final class MariaDbServer implements AutoCloseable {
     }
 
     private boolean answers() throws Exception {
-        long end = System.nanoTime() + START.toNanos();
-        while (process.isAlive() && System.nanoTime() < end) {
-            try (Connection connection = connect()) {
-                return connection.isValid(1);
-            } catch (SQLException e) {
-                Thread.sleep(50);
-            }
+        try {
+            Waits.await(START)
+                    .pollInterval(Duration.ofMillis(50))
+                    .failFast(() -> !process.isAlive())
+                    .ignoreExceptionsInstanceOf(SQLException.class)
+                    .until(() -> {
+                        try (Connection connection = connect()) {
+                            return connection.isValid(1);
+                        }
+                    });
+            return true;
+        } catch (ConditionTimeoutException | TerminalFailureException e) {
+            process.destroyForcibly().waitFor();
+            return false;
         }
-        process.destroyForcibly().waitFor();
-        return false;
     }
 
     private Connection connect() throws SQLException {

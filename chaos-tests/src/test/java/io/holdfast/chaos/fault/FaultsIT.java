@@ -3,12 +3,14 @@ package io.holdfast.chaos.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,9 +78,9 @@ class FaultsIT {
         Process sleep = new ProcessBuilder("sleep", "600").start();
         try {
             ProcessSignals.pause(sleep.pid());
-            assertThat(state(sleep)).isEqualTo('T');
+            Waits.await(Duration.ofSeconds(1)).until(() -> state(sleep) == 'T');
             ProcessSignals.resume(sleep.pid());
-            assertThat(state(sleep)).isNotEqualTo('T');
+            Waits.await(Duration.ofSeconds(1)).until(() -> state(sleep) != 'T');
             ProcessSignals.kill(sleep.pid());
             assertThat(sleep.waitFor()).isEqualTo(128 + 9);
         } finally {
@@ -86,18 +88,9 @@ class FaultsIT {
         }
     }
 
-    /** The letter in /proc/PID/stat, once it has stopped changing. */
+    /** The letter in /proc/PID/stat. */
     private static char state(Process process) throws Exception {
-        char last = '?';
-        for (int i = 0; i < 50; i++) {
-            String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
-            char now = stat.charAt(stat.lastIndexOf(')') + 2);
-            if (now == last && now != 'R') {
-                return now;
-            }
-            last = now;
-            Thread.sleep(5);
-        }
-        return last;
+        String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
+        return stat.charAt(stat.lastIndexOf(')') + 2);
     }
 }

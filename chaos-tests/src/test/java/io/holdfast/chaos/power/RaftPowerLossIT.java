@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.PowerLossDisk;
+import io.holdfast.common.Waits;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
@@ -57,13 +58,8 @@ class RaftPowerLossIT {
         }
     }
 
-    private static void awaitLeader(RaftHost host) throws Exception {
-        for (int i = 0; !host.isLeader(LINEAGE); i++) {
-            if (i > 600) {
-                throw new IllegalStateException("no leader within 30 s");
-            }
-            Thread.sleep(50);
-        }
+    private static void awaitLeader(RaftHost host) {
+        Waits.await(Duration.ofSeconds(30)).alias("a leader").until(() -> host.isLeader(LINEAGE));
     }
 
     private static Resource resource(long n) {

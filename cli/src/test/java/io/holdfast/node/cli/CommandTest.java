@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.Waits;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.JobView;
@@ -52,12 +53,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -254,10 +255,13 @@ class CommandTest {
         Thread becomes =
                 Thread.ofVirtual()
                         .start(() -> {
-                            while (LOCAL.asked.stream().filter(a -> a.startsWith("job ")).count()
-                                    < 10) {
-                                Thread.onSpinWait();
-                            }
+                            Waits.await()
+                                    .pollInterval(Duration.ofMillis(1))
+                                    .until(() ->
+                                            LOCAL.asked.stream()
+                                                            .filter(a -> a.startsWith("job "))
+                                                            .count()
+                                                    >= 10);
                             LOCAL.safety = safety("dr-data", null, false);
                         });
         LOCAL.asked.clear();
@@ -718,16 +722,8 @@ class CommandTest {
         assertThat(asked("auto-failover", "perhaps").code()).isEqualTo(ExitCode.USAGE);
     }
 
-    private static void await(String what, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-            try {
-                Thread.sleep(10);
-            } catch (InterruptedException e) {
-                throw new AssertionError(what, e);
-            }
-        }
+    private static void await(String what, Callable<Boolean> condition) {
+        Waits.await(Duration.ofSeconds(90)).alias(what).until(condition);
     }
 
     @Test

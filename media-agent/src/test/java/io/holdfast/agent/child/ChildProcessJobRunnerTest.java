@@ -26,12 +26,14 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Chunking;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -147,9 +149,7 @@ class ChildProcessJobRunnerTest {
         });
         order.mergeFrom(granted(dir.resolve("out")).build()).getRestoreBuilder().setDryRun(true);
         Iterator<JobEvent> events = fixture.agent().run(order.build());
-        while (children().isEmpty()) {
-            Thread.sleep(20);
-        }
+        Waits.await().pollInterval(Duration.ofMillis(20)).until(() -> !children().isEmpty());
         return events;
     }
 
@@ -245,9 +245,7 @@ class ChildProcessJobRunnerTest {
     void endlessGuestsLeaveTheAgentItsOwnTurns() throws Exception {
         var _ = endless(JobOrder.newBuilder());
         var _ = endless(JobOrder.newBuilder());
-        while (children().size() < 2) {
-            Thread.sleep(20);
-        }
+        Waits.await().pollInterval(Duration.ofMillis(20)).until(() -> children().size() >= 2);
 
         assertThat(fixture.backup(source, "full").outcome.getState())
                 .isEqualTo(Outcome.State.COMPLETED);

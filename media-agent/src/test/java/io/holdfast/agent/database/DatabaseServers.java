@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.time.Instant;
@@ -116,11 +117,9 @@ abstract class DatabaseServers {
     }
 
     /** A whole second between what was committed before the call, and what is after it. */
-    static Instant moment() throws InterruptedException {
+    static Instant moment() {
         Instant moment = Instant.now().plusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
-        while (!Instant.now().isAfter(moment.plusMillis(50))) {
-            Thread.sleep(50);
-        }
+        Waits.await().until(() -> Instant.now().isAfter(moment.plusMillis(50)));
         return moment;
     }
 

@@ -11,7 +11,9 @@ import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.service.AgentFixture;
+import io.holdfast.common.Waits;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -126,9 +128,11 @@ class PostgresIT extends DatabaseServers {
         assertNothingIsLeft();
 
         client.sh(psql("live") + " -c 'SELECT pg_sleep(600)' >/dev/null 2>&1 &");
-        while (pg("postgres", "SELECT 1 FROM pg_stat_activity WHERE datname = 'live'").isEmpty()) {
-            Thread.sleep(50);
-        }
+        Waits.await()
+                .pollInterval(Duration.ofMillis(50))
+                .until(() ->
+                        !pg("postgres", "SELECT 1 FROM pg_stat_activity WHERE datname = 'live'")
+                                .isEmpty());
         complete(client.restore(good, "postgres://live", ClientMachine::overwrite));
         assertThat(pg("live", "TABLE t")).isEqualTo("old");
         assertNothingIsLeft();
@@ -342,12 +346,13 @@ class PostgresIT extends DatabaseServers {
 
     private static void cancelAsleep(JobOrder order) throws Exception {
         var events = client.fixture.agent().run(order);
-        while (pg(
-                        "postgres",
-                        "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname ~ 'holdfast'")
-                .isEmpty()) {
-            Thread.sleep(50);
-        }
+        Waits.await()
+                .pollInterval(Duration.ofMillis(50))
+                .until(() ->
+                        !pg(
+                                        "postgres",
+                                        "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname ~ 'holdfast'")
+                                .isEmpty());
         client.fixture
                 .agent()
                 .cancel(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,12 +64,8 @@ class BackupHooksTest {
         assertThatThrownBy(() -> run("freeze", Duration.ofSeconds(2)))
                 .hasMessageContaining("more than 2 s");
         long child = Long.parseLong(Files.readString(folder.resolve("child")).trim());
-        for (int i = 0;
-                i < 500 && ProcessHandle.of(child).filter(p -> p.isAlive()).isPresent();
-                i++) {
-            Thread.sleep(10);
-        }
-        assertThat(ProcessHandle.of(child).filter(ProcessHandle::isAlive)).isEmpty();
+        Waits.await(Duration.ofSeconds(5))
+                .until(() -> ProcessHandle.of(child).filter(ProcessHandle::isAlive).isEmpty());
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.service.AgentFixture.Run;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.StorageLimits;
@@ -193,11 +194,9 @@ class LostServerTest {
         local.storageHost.abort();
         l1.forget(agent.endpoint());
         assertThat(catchThrowable(() -> AgentFixture.collect(events))).isNotNull();
-        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!jobFiles().stream().allMatch(f -> f.endsWith(".outcome"))) {
-            assertThat(System.nanoTime()).as("the job ends by itself").isLessThan(until);
-            TimeUnit.MILLISECONDS.sleep(20);
-        }
+        Waits.await(Duration.ofSeconds(30))
+                .alias("the job ends by itself")
+                .until(() -> jobFiles().stream().allMatch(f -> f.endsWith(".outcome")));
         assertThat(jobFiles()).hasSize(1);
         TimeUnit.MILLISECONDS.sleep(SILENT_MILLIS);
         assertThat(drStore.usage().frames()).as("sent by itself to the other site").isZero();

@@ -20,6 +20,7 @@ import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.service.AgentFixture.Run;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
@@ -27,10 +28,10 @@ import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -266,9 +267,9 @@ class MediaAgentServiceTest {
             assertThat(events).isNotNull();
         });
         // The order must have arrived before its stream is cut.
-        while (!Files.exists(running(order)) && !Files.exists(outcome(order))) {
-            TimeUnit.MILLISECONDS.sleep(5);
-        }
+        Waits.await()
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> Files.exists(running(order)) || Files.exists(outcome(order)));
         context.cancel(null);
         Run attached = fixture.run(order);
         assertThat(attached.outcome.getState()).isEqualTo(Outcome.State.COMPLETED);

@@ -7,6 +7,7 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.StoreVerifier;
+import io.holdfast.common.Waits;
 import io.holdfast.replication.ship.TestFrames;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -250,11 +251,11 @@ class PoolFaultTest {
         try (StoreVerifier verifier =
                 new StoreVerifier(member.store, repairer, member.leveller::expected)) {
             UUID run = UUID.randomUUID();
-            StoreVerifier.Progress now = verifier.verify(run, List.of(), false).orElseThrow();
-            while (!now.ended()) {
-                Thread.sleep(5);
-                now = verifier.verify(run, List.of(), false).orElseThrow();
-            }
+            StoreVerifier.Progress now =
+                    Waits.await()
+                            .until(
+                                    () -> verifier.verify(run, List.of(), false).orElseThrow(),
+                                    StoreVerifier.Progress::ended);
             assertThat(now.problem()).isEmpty();
             return now;
         }

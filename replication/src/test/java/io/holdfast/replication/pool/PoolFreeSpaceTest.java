@@ -7,6 +7,7 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.replication.ship.TestFrames;
@@ -291,14 +292,14 @@ class PoolFreeSpaceTest {
                         InstantSource.system(),
                         System::nanoTime)) {
             shipper.start();
-            while (!shipper.status().lastError().contains("No space left")
-                    && !b.store.holds(Frame.id(chunks.getLast()))) {
-                Thread.sleep(20);
-            }
+            Waits.await()
+                    .until(() ->
+                            shipper.status().lastError().contains("No space left")
+                                    || b.store.holds(Frame.id(chunks.getLast())));
             shipper.pause();
-            while (b.service.openSessions() > 0) { // until all that was sent is there
-                Thread.sleep(20);
-            }
+            Waits.await()
+                    .alias("all that was sent is there")
+                    .until(() -> b.service.openSessions() == 0);
         }
     }
 

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.grpc.Context;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
+import io.holdfast.common.Waits;
 import io.holdfast.replication.ship.TestFrames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -87,10 +89,8 @@ class PoolRestoreAbuseTest {
             // Nor does b take the others for silent.
             job.pool().read(job.session(), ids.subList(0, 50), (_, _) -> {});
         }
-        for (int i = 0; i < 600 && openSessions() > 0; i++) {
-            Thread.sleep(50);
-        }
-        assertThat(openSessions()).isZero();
+        Waits.await(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(openSessions()).isZero());
     }
 
     private int openSessions() {

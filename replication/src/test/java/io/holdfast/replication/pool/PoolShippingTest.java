@@ -15,6 +15,7 @@ import io.holdfast.agent.proto.v1.OpenSessionRequest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.replication.ship.TestFrames;
@@ -30,7 +31,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -81,15 +81,9 @@ class PoolShippingTest implements ClientInterceptor {
         return Frame.id(piece.header());
     }
 
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            Thread.sleep(SOON);
-        }
-    }
-
-    private void awaitSessions(int more) throws InterruptedException {
+    private void awaitSessions(int more) {
         int until = opened.get() + 2 * more; // one at each member
-        await(() -> opened.get() >= until);
+        Waits.await().until(() -> opened.get() >= until);
     }
 
     @Test
@@ -126,24 +120,24 @@ class PoolShippingTest implements ClientInterceptor {
                 shipper.expect(() -> List.copyOf(thiefs));
                 shipper.start();
 
-                await(() -> pool.at("a").store.holds(victims) && begun.get() > 0);
+                Waits.await().until(() -> pool.at("a").store.holds(victims) && begun.get() > 0);
                 assertThat(begun).hasValue(1);
                 assertThat(shipper.status().unshipped())
                         .extracting(piece -> piece.piece())
                         .containsAll(thiefs);
 
                 // What is offered again with each session, the other site never sweeps.
-                await(() -> shipper.status().lagFrames() == 0);
+                Waits.await().until(() -> shipper.status().lagFrames() == 0);
                 awaitSessions(1);
                 offered.clear();
                 awaitSessions(2);
                 assertThat(offered).isNotEmpty().isSubsetOf(thiefs);
 
                 proven.countDown();
-                await(() -> thiefs.stream().allMatch(pool.at("b").store::holds));
-                await(() -> shipper.status().unshipped().isEmpty());
+                Waits.await().until(() -> thiefs.stream().allMatch(pool.at("b").store::holds));
+                Waits.await().until(() -> shipper.status().unshipped().isEmpty());
                 shipper.pause();
-                await(() -> pool.at("a").service.openSessions() == 0);
+                Waits.await().until(() -> pool.at("a").service.openSessions() == 0);
             } finally {
                 proven.countDown();
             }

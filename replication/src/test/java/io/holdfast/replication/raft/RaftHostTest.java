@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.common.Waits;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.replication.site.JobMergeResult;
 import io.holdfast.replication.site.NodeDescription;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.protocol.ClientId;
@@ -86,16 +88,11 @@ class RaftHostTest {
         return new TestNode(id, site, base, address, settings, nodes).start(E1);
     }
 
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    private static void eventually(String what, Condition condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
-        while (!condition.holds()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-            Thread.sleep(20);
-        }
+    private static void eventually(String what, Callable<Boolean> condition) {
+        Waits.await(Duration.ofSeconds(40))
+                .pollInterval(Duration.ofMillis(20))
+                .alias(what)
+                .until(condition);
     }
 
     private static CommittedWrite write(

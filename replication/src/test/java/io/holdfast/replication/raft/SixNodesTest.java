@@ -2,6 +2,7 @@ package io.holdfast.replication.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.common.Waits;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.replication.site.SiteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -53,16 +55,11 @@ class SixNodesTest {
         nodes.values().forEach(TestNode::close);
     }
 
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    private static void eventually(String what, Condition condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.holds()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-            Thread.sleep(20);
-        }
+    private static void eventually(String what, Callable<Boolean> condition) {
+        Waits.await(Duration.ofSeconds(60))
+                .pollInterval(Duration.ofMillis(20))
+                .alias(what)
+                .until(condition);
     }
 
     private static CommittedWrite write(

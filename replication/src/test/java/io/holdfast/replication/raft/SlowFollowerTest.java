@@ -3,6 +3,7 @@ package io.holdfast.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.common.Waits;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.SeedSnapshot;
 import io.holdfast.replication.state.StateCommand;
@@ -145,18 +146,22 @@ class SlowFollowerTest {
     }
 
     /** Repeats the adoption meanwhile, as a leader does, and checks that the follower has all that it acknowledges. */
-    private void await(Callable<Boolean> condition) throws Exception {
-        do {
-            if (adoption.isDone()) {
-                adoption = CompletableFuture.runAsync(this::adopt, Thread::startVirtualThread);
-            }
-            Thread.sleep(5);
-            for (long acknowledged : division(leader).getInfo().getFollowerMatchIndices()) {
-                assertThat(acknowledged)
-                        .as("the acknowledged index, against the follower's disk")
-                        .isLessThanOrEqualTo(division(follower).getRaftLog().getFlushIndex());
-            }
-        } while (!condition.call());
+    private void await(Callable<Boolean> condition) {
+        Waits.await()
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> {
+                    if (adoption.isDone()) {
+                        adoption =
+                                CompletableFuture.runAsync(this::adopt, Thread::startVirtualThread);
+                    }
+                    for (long acknowledged : division(leader).getInfo().getFollowerMatchIndices()) {
+                        assertThat(acknowledged)
+                                .as("the acknowledged index, against the follower's disk")
+                                .isLessThanOrEqualTo(
+                                        division(follower).getRaftLog().getFlushIndex());
+                    }
+                    return condition.call();
+                });
     }
 
     private void adopt() {

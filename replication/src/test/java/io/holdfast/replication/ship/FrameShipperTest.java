@@ -15,6 +15,7 @@ import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
@@ -41,9 +42,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -173,16 +174,11 @@ class FrameShipperTest {
         return TestFrames.id(piece.header());
     }
 
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    private static void await(String what, Condition condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.holds()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-            Thread.sleep(5);
-        }
+    private static void await(String what, Callable<Boolean> condition) {
+        Waits.await(Duration.ofSeconds(30))
+                .pollInterval(Duration.ofMillis(5))
+                .alias(what)
+                .until(condition);
     }
 
     private static long committed(FrameShipper shipper) {

@@ -12,11 +12,13 @@ import io.holdfast.chunk.folder.BucketRecovery;
 import io.holdfast.chunk.folder.BucketSettingsFile;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.PolicyResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -136,11 +138,13 @@ class ObjectLockIT extends BucketContractTest {
             assertThat(store.commitPiece(Samples.SESSION, piece)).isEmpty();
             store.bucket().orElseThrow().start(System.out::println);
             // The record is locked last.
-            while (versions(thief, settings, "record/").stream()
-                    .noneMatch(v -> isLocked(thief, v))) {
-                assertThat(store.bucket().orElseThrow().report().trouble()).isEmpty();
-                Thread.sleep(100);
-            }
+            Waits.await()
+                    .pollInterval(Duration.ofMillis(100))
+                    .failFast(() ->
+                            assertThat(store.bucket().orElseThrow().report().trouble()).isEmpty())
+                    .until(() ->
+                            versions(thief, settings, "record/").stream()
+                                    .anyMatch(v -> isLocked(thief, v)));
             assertThat(versions(thief, settings, "packs/")).hasSizeGreaterThan(4);
             for (ObjectVersion v : versions(thief, settings, "packs/")) {
                 assertThatThrownBy(() ->

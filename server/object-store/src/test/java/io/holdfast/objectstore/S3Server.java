@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.BucketLocation;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,12 +44,14 @@ public final class S3Server implements AutoCloseable {
         Path log = folder.resolve("log");
         this.process = command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {
-            while (!listens() || !setup.done(this)) {
-                if (!process.isAlive()) {
-                    throw new IOException(Files.readString(log));
-                }
-                Thread.sleep(100);
-            }
+            Waits.await()
+                    .pollInterval(Duration.ofMillis(100))
+                    .until(() -> {
+                        if (!process.isAlive()) {
+                            throw new IOException(Files.readString(log));
+                        }
+                        return listens() && setup.done(this);
+                    });
         } catch (Exception e) {
             close();
             throw e;

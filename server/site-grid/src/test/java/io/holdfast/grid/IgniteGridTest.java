@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.common.Waits;
 import io.holdfast.storage.grid.ComputeGrid;
 import io.holdfast.storage.grid.GridEngine;
 import io.holdfast.storage.grid.GridTask;
@@ -132,11 +133,8 @@ class IgniteGridTest {
                 grid.execute(TaskKind.STANDING, order.getBytes(UTF_8), List.of(member)), member);
     }
 
-    private static void await(Callable<Boolean> wish) throws Exception {
-        for (long end = System.nanoTime() + LIMIT.toNanos(); !wish.call(); ) {
-            assertThat(System.nanoTime() - end).as("waited in vain").isNegative();
-            Thread.sleep(100);
-        }
+    private static void await(Callable<Boolean> wish) {
+        Waits.await(LIMIT).pollInterval(Duration.ofMillis(100)).until(wish);
     }
 
     private static void awaitAnswer(ComputeGrid grid, String member) throws Exception {

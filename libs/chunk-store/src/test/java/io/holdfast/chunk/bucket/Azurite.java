@@ -2,6 +2,7 @@ package io.holdfast.chunk.bucket;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -54,12 +56,14 @@ public final class Azurite implements AutoCloseable {
         builder.environment().put("AZURITE_ACCOUNTS", "acme:" + accountKey());
         process = builder.start();
         Matcher listens = LISTENS.matcher("");
-        while (!listens.reset(Files.readString(log)).find()) {
-            if (!process.isAlive()) {
-                throw new IOException("Azurite has ended: " + Files.readString(log));
-            }
-            Thread.sleep(100);
-        }
+        Waits.await()
+                .pollInterval(Duration.ofMillis(100))
+                .until(() -> {
+                    if (!process.isAlive()) {
+                        throw new IOException("Azurite has ended: " + Files.readString(log));
+                    }
+                    return listens.reset(Files.readString(log)).find();
+                });
         endpoint = URI.create(listens.group(1));
         try (HttpClient http = HttpClient.newHttpClient()) {
             HttpResponse<String> created =

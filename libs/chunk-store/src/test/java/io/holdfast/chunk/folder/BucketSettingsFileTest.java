@@ -18,6 +18,7 @@ import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.bucket.MemoryBucket;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcPlan;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.PolicyResource;
@@ -754,9 +755,7 @@ class BucketSettingsFileTest {
         reopen();
         mover().start(_ -> {});
         put(first);
-        while (mover().report().waitingBytes() > 0) {
-            Thread.sleep(20);
-        }
+        Waits.await().until(() -> mover().report().waitingBytes() == 0);
         assertWhole(store, first);
     }
 

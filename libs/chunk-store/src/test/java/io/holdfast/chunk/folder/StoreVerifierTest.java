@@ -11,6 +11,7 @@ import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.chunk.gc.StoreVerifier.Progress;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,12 +68,8 @@ class StoreVerifierTest {
 
     private Progress verify(Collection<ChunkId> pieces, boolean heals) throws Exception {
         UUID run = UUID.randomUUID();
-        Progress progress = verifier.verify(run, pieces, heals).orElseThrow();
-        while (!progress.ended()) {
-            Thread.sleep(2);
-            progress = verifier.verify(run, pieces, heals).orElseThrow();
-        }
-        return progress;
+        return Waits.await()
+                .until(() -> verifier.verify(run, pieces, heals).orElseThrow(), Progress::ended);
     }
 
     private Path packOf(byte[] frame) throws IOException {
@@ -207,9 +204,8 @@ class StoreVerifierTest {
             assertThat(slow.verify(runs.get(1), List.of(one), false)).isEmpty();
             assertThat(slow.verify(runs.get(2), List.of(), false)).isPresent();
             go.countDown();
-            while (!slow.verify(runs.get(2), List.of(), false).orElseThrow().ended()) {
-                Thread.sleep(2);
-            }
+            Waits.await()
+                    .until(() -> slow.verify(runs.get(2), List.of(), false).orElseThrow().ended());
             assertThat(slow.verify(runs.get(0), List.of(), false).orElseThrow().ended()).isTrue();
         }
     }

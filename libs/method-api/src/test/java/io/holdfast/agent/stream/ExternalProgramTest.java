@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.common.Waits;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -87,9 +88,7 @@ class ExternalProgramTest {
             ProcessHandle sleeper = ProcessHandle.of(child).orElseThrow();
             monitor.cancel();
             assertThatThrownBy(running::finish).isInstanceOf(CancellationException.class);
-            while (sleeper.info().command().isPresent()) {
-                Thread.sleep(10);
-            }
+            Waits.await().until(() -> sleeper.info().command().isEmpty());
         }
     }
 }

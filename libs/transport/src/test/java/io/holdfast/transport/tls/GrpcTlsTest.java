@@ -1,7 +1,6 @@
 package io.holdfast.transport.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -22,6 +21,7 @@ import io.holdfast.agent.proto.v1.StoreStatusReply;
 import io.holdfast.agent.proto.v1.StoreStatusRequest;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -43,7 +43,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -276,14 +276,8 @@ class GrpcTlsTest {
     }
 
     /** What another thread does soon. */
-    private static void eventually(ThrowingCallable holds) throws Exception {
-        for (int i = 0; i < 500; i++) {
-            if (catchThrowable(holds) == null) {
-                return;
-            }
-            Thread.sleep(10);
-        }
-        assertThatCode(holds).doesNotThrowAnyException();
+    private static void eventually(ThrowingRunnable holds) {
+        Waits.await(Duration.ofSeconds(10)).ignoreExceptions().untilAsserted(holds);
     }
 
     @Test
@@ -416,12 +410,10 @@ class GrpcTlsTest {
                 dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE);
         assertThat(describe(channel).getId()).isEqualTo("l1");
         host.abort();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-        Throwable thrown = null;
-        while (!(thrown instanceof RemoteException.Unavailable) && System.nanoTime() < deadline) {
-            thrown = catchThrowable(() -> describe(channel));
-        }
-        assertThat(thrown).isInstanceOf(RemoteException.Unavailable.class);
+        Waits.await(Duration.ofSeconds(10))
+                .until(
+                        () -> catchThrowable(() -> describe(channel)),
+                        RemoteException.Unavailable.class::isInstance);
 
         GrpcServerHost again =
                 GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
@@ -429,15 +421,9 @@ class GrpcTlsTest {
                         .service(new Who())
                         .start();
         open.add(again);
-        DescribeReply reply = null;
-        while (reply == null && System.nanoTime() < deadline) {
-            try {
-                reply = describe(channel);
-            } catch (RemoteException.Unavailable e) {
-                Thread.sleep(20);
-            }
-        }
-        assertThat(reply).isNotNull();
+        Waits.await(Duration.ofSeconds(10))
+                .ignoreException(RemoteException.Unavailable.class)
+                .until(() -> describe(channel) != null);
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.tls.HandshakeLimiter.Flood;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -221,11 +223,8 @@ class PortLimitsTest {
                     call.cancel("rapidly", null);
                     state = channel.getState(false);
                 }
-                long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-                while (channel.getState(false) == ConnectivityState.READY) {
-                    assertThat(System.nanoTime()).isLessThan(end);
-                    Thread.sleep(10);
-                }
+                Waits.await(Duration.ofSeconds(10))
+                        .until(() -> channel.getState(false) != ConnectivityState.READY);
             } finally {
                 channel.shutdownNow();
             }

@@ -2,6 +2,7 @@ package io.holdfast.node.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.common.Waits;
 import io.holdfast.transport.tls.ConnectionLimiter;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -141,12 +142,13 @@ class RestConnectionLimitsTest {
                 assertThat(isAnswered(other)).isTrue();
             }
             open.removeFirst().close();
-            boolean again = false;
-            while (!again) { // until the server has seen that one is gone
-                try (Socket next = connect(ada, server.port())) {
-                    again = isAnswered(next);
-                }
-            }
+            Waits.await()
+                    .alias("the server sees that one is gone")
+                    .until(() -> {
+                        try (Socket next = connect(ada, server.port())) {
+                            return isAnswered(next);
+                        }
+                    });
         } finally {
             for (Socket socket : open) {
                 socket.close();

@@ -3,6 +3,7 @@ package io.holdfast.node.signin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.common.Waits;
 import io.holdfast.web.page.SignInDeniedException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -100,9 +101,9 @@ class SignInThrottleTest {
                                                         order.add(source);
                                                         return Optional.empty();
                                                     })));
-            while (thread.isAlive() && LockSupport.getBlocker(thread) == null) {
-                Thread.sleep(1);
-            }
+            Waits.await()
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> !thread.isAlive() || LockSupport.getBlocker(thread) != null);
             threads.add(thread);
         }
         go.release(threads.size());

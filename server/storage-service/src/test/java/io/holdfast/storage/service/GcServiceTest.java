@@ -22,6 +22,7 @@ import io.holdfast.chunk.gc.GcPlan;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.PoolMap;
@@ -236,9 +237,11 @@ class GcServiceTest {
         UUID id = UUID.randomUUID();
         UUID run = UUID.randomUUID();
         PoolTaskClient task = task(PeerIdentity.NODE);
-        do {
-            task.begin(id, order, Map.of(HERE, run));
-        } while (!task.runsAt(HERE));
+        Waits.await()
+                .until(() -> {
+                    task.begin(id, order, Map.of(HERE, run));
+                    return task.runsAt(HERE);
+                });
         assertThat(task.runsAt(AWAY)).isFalse();
         assertThat(task.collected(AWAY)).isEmpty();
         GcClient.Work done = task.collected(HERE).orElseThrow();
@@ -269,10 +272,18 @@ class GcServiceTest {
 
         pieces.addAll(List.of(kept, expired));
         UUID run = UUID.randomUUID();
-        PoolTaskClient task = task(PeerIdentity.NODE);
-        while (task.verified(HERE).filter(StoreVerifier.Progress::ended).isEmpty()) {
-            task = task(PeerIdentity.NODE).verify(run, List.of(), false);
-        }
+        PoolTaskClient task =
+                Waits.await()
+                        .until(
+                                () -> {
+                                    PoolTaskClient asked =
+                                            task(PeerIdentity.NODE).verify(run, List.of(), false);
+                                    return asked.verified(HERE)
+                                            .filter(StoreVerifier.Progress::ended)
+                                            .map(_ -> asked);
+                                },
+                                Optional::isPresent)
+                        .orElseThrow();
         assertThat(task.verified(HERE).orElseThrow().pieces()).containsExactly(expired);
         assertThat(task.verified(AWAY)).isEmpty();
         assertThat(collector.running()).isEmpty();
@@ -410,12 +421,8 @@ class GcServiceTest {
 
     private StoreVerifier.Progress verify(List<ChunkId> asked) throws Exception {
         UUID run = UUID.randomUUID();
-        StoreVerifier.Progress progress = leader.verify(run, asked, false);
-        while (!progress.ended()) {
-            Thread.sleep(2);
-            progress = leader.verify(run, asked, false);
-        }
-        return progress;
+        return Waits.await()
+                .until(() -> leader.verify(run, asked, false), StoreVerifier.Progress::ended);
     }
 
     @Test

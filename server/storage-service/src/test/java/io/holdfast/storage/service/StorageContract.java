@@ -28,6 +28,7 @@ import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -567,10 +568,7 @@ abstract class StorageContract {
                             throw new IllegalStateException(e);
                         }
                     });
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-            while (sent.get() < 2 && System.nanoTime() < deadline) {
-                Thread.sleep(5);
-            }
+            Waits.await(Duration.ofSeconds(10)).until(() -> sent.get() >= 2);
             Thread.sleep(50);
             assertThat(sent.get()).isEqualTo(2);
             assertThat(put.durableSequence()).isZero();
@@ -600,10 +598,7 @@ abstract class StorageContract {
             for (int i = 0; i < 10; i++) {
                 (i % 2 == 0 ? put : beside).put(TestFrames.data(i, 300_000)); // bound: 1 MiB
             }
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-            while (appended.get() < 3 && System.nanoTime() < deadline) {
-                Thread.sleep(5);
-            }
+            Waits.await(Duration.ofSeconds(10)).until(() -> appended.get() >= 3);
             Thread.sleep(50);
             assertThat(appended.get())
                     .as("and one request of a stream that had none")

@@ -10,6 +10,7 @@ import io.holdfast.agent.proto.v1.PutRequest;
 import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.Waits;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -108,9 +109,10 @@ class UploadGrantsTest {
                                 return null;
                             }));
                 }
-                while (arrived.get() + storage.service.grants.waiting() < 12 || arrived.get() < 5) {
-                    Thread.sleep(10);
-                }
+                Waits.await()
+                        .until(() ->
+                                arrived.get() + storage.service.grants.waiting() >= 12
+                                        && arrived.get() >= 5);
                 assertThat(arrived).as("requests of 3 MB in 16 MiB").hasValue(5);
             } finally {
                 disk.complete(null);

@@ -2,6 +2,7 @@ package io.holdfast.node.console.actions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.common.Waits;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Moment;
@@ -29,6 +30,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -137,12 +139,14 @@ class CommandPageControllerTest {
                                 .build(),
                         HttpResponse.BodyHandlers.ofString());
         Optional<String> next = answer.headers().firstValue("Location");
-        while (next.isPresent()
-                && (answer.body().isEmpty() || answer.body().contains("id=\"running\""))) {
-            Thread.sleep(50);
-            answer = get(role, next.get());
+        if (next.isEmpty()) {
+            return answer;
         }
-        return answer;
+        return Waits.await()
+                .pollInterval(Duration.ofMillis(50))
+                .until(
+                        () -> get(role, next.get()),
+                        page -> !page.body().isEmpty() && !page.body().contains("id=\"running\""));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.holdfast.node.console.dr;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.common.Waits;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.Moment;
@@ -215,9 +216,7 @@ class DisasterPagesTest {
                         });
         assertThat(task.begin(Instant.EPOCH, _ -> "twice")).isEqualTo(first);
         answer.complete("no");
-        while (task.shown("").isPresent()) {
-            Thread.sleep(1);
-        }
+        Waits.await().until(() -> task.shown("").isEmpty());
         assertThat(task.shown(first.toString()).orElseThrow().error()).hasMessage("no");
         assertThat(task.begin(Instant.EPOCH, _ -> "again")).isNotEqualTo(first);
     }
