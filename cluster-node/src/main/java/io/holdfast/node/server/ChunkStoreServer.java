@@ -7,14 +7,11 @@ import io.holdfast.chunk.folder.BucketUploader;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
-import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
-import io.holdfast.node.rehearsal.RehearsalRunner;
 import io.holdfast.node.retention.RetentionService;
-import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -40,14 +37,11 @@ import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,14 +51,13 @@ final class ChunkStoreServer {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkStoreServer.class);
 
     private final NodeConfig config;
-    private final Consumer<AutoCloseable> started;
-    private final InstantSource clock;
+    private final NodeParts parts;
+    private final CoreWiring core;
 
-    /** @param started is given each part that must be closed when the node ends */
-    ChunkStoreServer(NodeConfig config, Consumer<AutoCloseable> started, InstantSource clock) {
-        this.clock = clock;
-        this.config = config;
-        this.started = started;
+    ChunkStoreServer(NodeParts parts, CoreWiring core) {
+        this.config = core.config;
+        this.parts = parts;
+        this.core = core;
     }
 
     static Fact index(NodeConfig config, ChunkStore store) {
@@ -98,7 +91,7 @@ final class ChunkStoreServer {
                                 FolderChunkStore.Options.DEFAULT.packBytes(),
                                 new GcState.Config(
                                         config.collection().grace(), StoreGcClients.MAX_SKEW)));
-        own(store);
+        parts.own(store);
         ownStore.remember(store.incarnation());
         store.findings().forEach(f -> LOG.warn("Store {}: {}", config.data(), f));
         store.tellOfIndex(what -> LOG.warn("Store {}: {}", config.data(), what));
@@ -107,15 +100,9 @@ final class ChunkStoreServer {
     }
 
     /** What this node knows of its site, for the collector of its store (G4). */
-    static GcService.Local here(
-            Epoch epoch,
-            RaftClusterStateStore log,
-            SiteStateMachineDriver controller,
-            RehearsalRunner rehearsals) {
-        if (controller == null || rehearsals == null) {
-            return new GcService.Local(false, "BOOT", Set.of());
-        }
-        String role = controller.role();
+    private GcService.Local here(Epoch epoch, boolean rehearsing) {
+        RaftClusterStateStore log = core.log;
+        String role = core.authority.role().name();
         boolean settled =
                 (role.equals("ACTIVE") || role.equals("STANDBY"))
                         && log.state().epoch().equals(epoch);
@@ -124,7 +111,7 @@ final class ChunkStoreServer {
                 settled || !(role.equals("ACTIVE") || role.equals("STANDBY"))
                         ? role
                         : role + " in epoch " + log.state().epoch(),
-                rehearsals.isUnderWay() ? Set.of("a rehearsal") : Set.of());
+                rehearsing ? Set.of("a rehearsal") : Set.of());
     }
 
     /** @return its clients' budgets */
@@ -133,14 +120,14 @@ final class ChunkStoreServer {
             StoreVerifier verifier,
             PoolMemberRunner member,
             TlsMaterial tls,
-            EpochGuard guard,
-            UUID cluster,
-            SecurityAlarmSink alarms,
-            Function<Epoch, GcService.Local> here)
+            BooleanSupplier rehearsing)
             throws IOException {
+        EpochGuard guard = core.guard;
+        UUID cluster = tls.identity().cluster();
+        SecurityAlarmSink alarms = core.alarms;
         Set<String> devices = Set.copyOf(config.devices());
         StorageService service =
-                own(
+                parts.own(
                         new StorageService(
                                 store,
                                 guard,
@@ -152,22 +139,22 @@ final class ChunkStoreServer {
         service.remembersIn(config.data().resolve("sent"));
         member.serves(service);
         GcService collector =
-                own(
+                parts.own(
                         new GcService(
                                 store,
                                 verifier,
                                 service,
                                 guard,
                                 cluster,
-                                here.andThen(member::pinned),
-                                clock,
+                                epoch -> member.pinned(here(epoch, rehearsing.getAsBoolean())),
+                                core.clock,
                                 alarms));
         member.grid().collects(collector);
         RequestContextCheck check = new RequestContextCheck(cluster, guard, alarms);
-        own(
+        parts.own(
                 GrpcServerHost.builder(tls)
                         .alarms(alarms)
-                        .listen(address(config.listen().storage().orElseThrow()))
+                        .listen(core.address(config.listen().storage().orElseThrow()))
                         .service(service, StorageService.ROLES)
                         .service(collector, GcService.ROLES)
                         .service(
@@ -190,17 +177,13 @@ final class ChunkStoreServer {
             NodeRpcClients peers,
             RaftClusterStateStore log,
             Site site,
-            Supplier<SiteStateMachineDriver> controller) {
+            SiteAuthority authority) {
         PiecePresenceCheck durable = durableAt(store, peers, log, site);
         return header ->
                 durable.isDurable(header)
                         || StorageFailoverManager.isLost(log.state(), header)
                         || RetentionService.isListedWithout(
-                                log.state(), header, site, role(controller.get()));
-    }
-
-    private static String role(SiteStateMachineDriver controller) {
-        return controller == null ? "BOOT" : controller.role();
+                                log.state(), header, site, authority.role().name());
     }
 
     private static PiecePresenceCheck durableAt(
@@ -235,20 +218,14 @@ final class ChunkStoreServer {
             return List::of;
         }
         StateBackupWriter copier =
-                own(
+                parts.own(
                         new StateBackupWriter(
-                                config, () -> raft.readTail(log.lineage()), guard::max, clock));
+                                config,
+                                () -> raft.readTail(log.lineage()),
+                                guard::max,
+                                core.clock));
         events.to(copier);
         copier.start();
         return copier::facts;
-    }
-
-    private InetSocketAddress address(int port) {
-        return new InetSocketAddress(BindAddressChooser.host(config.listen().host()), port);
-    }
-
-    private <T extends AutoCloseable> T own(T part) {
-        started.accept(part);
-        return part;
     }
 }

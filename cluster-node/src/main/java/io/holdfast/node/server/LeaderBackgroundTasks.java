@@ -3,23 +3,22 @@ package io.holdfast.node.server;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteAckTracker;
 import io.holdfast.modeswitch.SiteEvent;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.site.NodeSiteRpcHandler;
-import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.RaftMembershipManager;
 import io.holdfast.node.site.SiteDependencies;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.site.SiteSwitchSteps;
 import io.holdfast.node.site.SwitchoverDrain;
+import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.SiteAckProgress;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.state.Timing;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftHostEventListener;
@@ -48,7 +47,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -66,9 +64,6 @@ public final class LeaderBackgroundTasks
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBackgroundTasks.class);
     private static final Duration FAST = Duration.ofMillis(100);
     private static final Duration SLOW = Duration.ofMillis(500);
-
-    /** Shorter than the minute after which a channel lets go of its peer: a handshake costs more than a round. */
-    private static final Duration CALM = Duration.ofSeconds(50);
 
     /** How long in-sync catalogs go unchecked while the cluster state is unchanged. */
     private static final Duration QUIET = Duration.ofSeconds(2);
@@ -91,121 +86,53 @@ public final class LeaderBackgroundTasks
     private final JobRunner jobs;
     private final DrProtectionRecorder marker;
     private final CatalogReplicator pump;
-    private final JobScheduler scheduler;
     private final Supplier<Mbr> mbr;
     private final List<Resource> seed;
     private final InstantSource clock;
     private final List<Thread> threads = new ArrayList<>();
-    private IdleBackoff backoff = new IdleBackoff(System::nanoTime, Timing.REAL);
-    private Runnable garbage = () -> {};
-    private Supplier<Runnable> pools = () -> () -> {};
-    private Runnable successors = () -> {};
-    private Supplier<Runnable> history = () -> () -> {};
-    private Supplier<Runnable> groups = () -> () -> {};
-    private Supplier<Runnable> wal = () -> () -> {};
-    private Runnable indexing = () -> {};
-    private Runnable removal = () -> {};
+    private final IdleBackoff backoff;
+    private final SiteAuthority authority;
+    private final TopologyManager roster;
+    private final Predicate<Duration> overdue;
+    private final Supplier<List<LeaderTask>> tasks;
     private @Nullable Epoch allowed;
     private @Nullable SiteAckWaiter protection;
-    private volatile BooleanSupplier commands = () -> true;
-    private volatile BooleanSupplier overdue = () -> false;
-    private volatile BooleanSupplier drains = () -> false;
     private volatile long levelIndex = -1;
     private volatile long levelNanos;
     private boolean working;
     private volatile boolean ready;
     private volatile boolean closed;
 
+    /**
+     * @param overdue whether a write has waited longer than a limit; the other site then counts as late even if it is alive
+     * @param tasks the tasks of the services, which are built after this
+     */
     LeaderBackgroundTasks(
-            String self,
-            Site site,
-            RaftHost raft,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
-            SiteSwitchSteps actions,
+            CoreWiring core,
+            JobWiring jobs,
             NodeSiteRpcHandler handler,
-            JobRunner jobs,
-            DrProtectionRecorder marker,
-            CatalogReplicator pump,
-            JobScheduler scheduler,
-            Supplier<Mbr> mbr,
-            List<Resource> seed,
-            InstantSource clock) {
-        this.self = self;
-        this.site = site;
-        this.raft = raft;
-        this.log = log;
-        this.membership = new RaftMembershipManager(site, raft, log, watch, mbr);
-        this.actions = actions;
+            TopologyManager roster,
+            Predicate<Duration> overdue,
+            Supplier<List<LeaderTask>> tasks)
+            throws IOException {
+        this.self = core.config.node();
+        this.site = core.site;
+        this.raft = core.raft;
+        this.log = core.log;
+        this.actions = core.actions;
+        this.clock = core.clock;
+        this.backoff = core.backoff;
+        this.authority = core.authority;
+        this.mbr = core.mbrFile::current;
+        this.seed = core.files.seed();
+        this.membership = new RaftMembershipManager(site, raft, log, core.watch, mbr);
+        this.jobs = jobs.runner;
+        this.marker = jobs.marker;
+        this.pump = jobs.catalogs;
         this.handler = handler;
-        this.jobs = jobs;
-        this.marker = marker;
-        this.pump = pump;
-        this.scheduler = scheduler;
-        this.mbr = mbr;
-        this.seed = List.copyOf(seed);
-        this.clock = clock;
-    }
-
-    /** Sets the condition without which calls to agents, stores and catalogs wait. */
-    void commandsWhile(BooleanSupplier mayCommand) {
-        commands = mayCommand;
-        jobs.commandsWhile(mayCommand);
-    }
-
-    /** Sets the check for overdue writes. While one waits, the other site counts as late even if it is alive. */
-    void overdueWhile(Predicate<Duration> waitedLonger) {
-        overdue = () -> waitedLonger.test(IN_TIME);
-    }
-
-    /** Whether a switchover is in progress at this node; set before anything begins. */
-    void drainsWhile(BooleanSupplier draining) {
-        drains = draining;
-    }
-
-    /** Sets the backoff that wakes an idle node's loops. Call before starting. */
-    void restsBy(IdleBackoff ofNode) {
-        backoff = ofNode;
-    }
-
-    /** Sets the retention and garbage collection task. Call before starting. */
-    void collects(Runnable round) {
-        garbage = round;
-    }
-
-    /** Sets the factory of pool reconcilers, one per leadership. Call before starting. */
-    void keepsPools(Supplier<Runnable> rounds) {
-        pools = rounds;
-    }
-
-    /** Sets the factory of history writers, one per leadership. Call before starting. */
-    void chronicles(Supplier<Runnable> rounds) {
-        history = rounds;
-    }
-
-    /** Sets the factory of group restorers, one per leadership. Call before starting. */
-    void restoresGroups(Supplier<Runnable> rounds) {
-        groups = rounds;
-    }
-
-    /** Sets the factory of the rounds that keep WAL flowing, one per leadership. Call before starting. */
-    void shipsWal(Supplier<Runnable> rounds) {
-        wal = rounds;
-    }
-
-    /** Sets the task that has agents index new backups. Call before starting. */
-    void indexes(Runnable round) {
-        indexing = round;
-    }
-
-    /** Sets the task that removes a leaving site. Call before starting. */
-    void removesSites(Runnable round) {
-        removal = round;
-    }
-
-    /** Sets the task that resumes checkpointed jobs. Call before starting. */
-    void takesUp(Runnable round) {
-        successors = round;
+        this.roster = roster;
+        this.overdue = overdue;
+        this.tasks = tasks;
     }
 
     // ---------------------------------------------------------------- who may
@@ -332,19 +259,12 @@ public final class LeaderBackgroundTasks
                                 LOG.error("The first lineage is not complete", e);
                             }
                         }));
-        loop("protector", FAST, marker::round);
-        loop("catalog-pump", FAST, this::levelCatalogs);
-        loop("adoption", SLOW, this::followSites);
-        loop("storages", SLOW, this::tellStoragesApart);
-        loop("drain", Duration.ofSeconds(1), this::takeBackDrain);
-        loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
-        loop("indexing", CALM, indexing);
-        loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
-        loop("pools", Duration.ofSeconds(1), Duration.ofSeconds(5), pools.get());
-        loop("successors", SLOW, this::takeUp);
-        loop("group-restores", SLOW, Duration.ofSeconds(5), groups.get());
-        loop("wal", SLOW, wal.get());
-        loop("history", Duration.ofSeconds(2), history.get());
+        loop(LeaderTask.of("protector", FAST, marker::round));
+        loop(LeaderTask.of("catalog-pump", FAST, this::levelCatalogs));
+        loop(LeaderTask.of("adoption", SLOW, this::followSites));
+        loop(LeaderTask.of("storages", SLOW, this::tellStoragesApart));
+        loop(LeaderTask.of("drain", Duration.ofSeconds(1), this::takeBackDrain));
+        tasks.get().forEach(this::loop);
     }
 
     private void stopWork() {
@@ -359,26 +279,23 @@ public final class LeaderBackgroundTasks
         threads.clear();
     }
 
-    private void loop(String name, Duration pause, Runnable round) {
-        loop(name, pause, CALM, round);
-    }
-
-    private void loop(String name, Duration pause, Duration calm, Runnable round) {
+    private void loop(LeaderTask task) {
+        Runnable round = task.factory().get();
         threads.add(
                 Thread.ofVirtual()
-                        .name(name)
+                        .name(task.name())
                         .start(() -> {
                             while (!Thread.currentThread().isInterrupted()) {
                                 try {
-                                    if (log.state().isSeeded() && commands.getAsBoolean()) {
+                                    if (log.state().isSeeded() && authority.mayCommand()) {
                                         round.run();
                                     }
-                                    backoff.rest(pause, calm);
+                                    backoff.rest(task.period(), task.idlePeriod());
                                 } catch (InterruptedException e) {
                                     return;
                                 } catch (RuntimeException | OutOfMemoryError e) {
                                     // Of direct memory, which does not end the process.
-                                    LOG.warn("{}: {}", name, e.toString(), e);
+                                    LOG.warn("{}: {}", task.name(), e.toString(), e);
                                     if (!sleepQuietly(SLOW)) {
                                         return;
                                     }
@@ -456,7 +373,7 @@ public final class LeaderBackgroundTasks
                 leaderReady(log.lineage(), raft.term(log.lineage()));
             }
         }
-        removal.run();
+        roster.finishRemoval();
         if (log.state().mbr().filter(m -> m.revision() != mbr.get().revision()).isEmpty()) {
             membership.adopt();
         }
@@ -496,7 +413,7 @@ public final class LeaderBackgroundTasks
     private void takeBackDrain() {
         Optional<PendingSwitchover> drain = log.state().draining();
         if (drain.isPresent()
-                && !drains.getAsBoolean()
+                && authority.role() != SiteRole.DRAINING
                 && SwitchoverDrain.isLeftBehind(drain.get(), clock.instant())) {
             try {
                 log.submit(new StateCommand.SwitchAbort("who had prepared it did not end it"));
@@ -504,13 +421,6 @@ public final class LeaderBackgroundTasks
             } catch (ApiException e) {
                 LOG.info("An interrupted switchover was not rolled back: {}", e.getMessage());
             }
-        }
-    }
-
-    /** Once this node serves: what the epoch has suspended is known then. */
-    private void takeUp() {
-        if (ready) {
-            successors.run();
         }
     }
 
@@ -543,7 +453,7 @@ public final class LeaderBackgroundTasks
     @Override
     public void watchReplication(SiteStateMachineDriver controller) {
         List<String> passive = mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList();
-        if (!overdue.getAsBoolean()
+        if (!overdue.test(IN_TIME)
                 && handler.heardWithin(passive, SILENT) >= passive.size() / 2 + 1) {
             controller.post(new SiteEvent.PeerInTime());
         }

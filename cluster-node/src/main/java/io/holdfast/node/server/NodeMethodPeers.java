@@ -3,17 +3,12 @@ package io.holdfast.node.server;
 import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.MasterBackupRecordFile;
-import io.holdfast.node.state.NodeRpcClients;
-import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -24,19 +19,9 @@ record NodeMethodPeers(
         NodeConfig config,
         MasterBackupRecordFile mbr,
         PeerMonitor watch,
-        SiteStateMachineDriver controller,
+        SiteAuthority authority,
         Function<Endpoint, NodeApi> nodes)
         implements MethodPushService.Peers {
-
-    /** The node's service, running, and asked before each job. */
-    MethodPushService start(
-            RaftClusterStateStore log, NodeRpcClients peers, JobRunner jobs, InstantSource clock) {
-        MethodPushService service =
-                new MethodPushService(config, mbr.current(), log::state, peers, this, clock);
-        jobs.preparesWith(service);
-        service.start(controller.tempo());
-        return service;
-    }
 
     /** The nodes of a site that answer. */
     private Stream<NodeAddress> at(Site site) {
@@ -56,10 +41,10 @@ record NodeMethodPeers(
     /** The leader does, because {@code status} asks it; at a site without the leader, the first node. */
     @Override
     public boolean looksAfterAgents() {
-        if (controller.serves()) {
+        if (authority.serves()) {
             return true;
         }
-        Optional<String> leader = controller.activeLeader();
+        Optional<String> leader = authority.driver().get().activeLeader();
         return at(config.site())
                 .map(NodeAddress::id)
                 .noneMatch(id -> id.compareTo(config.node()) < 0 || leader.equals(Optional.of(id)));

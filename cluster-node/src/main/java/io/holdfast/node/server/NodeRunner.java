@@ -31,6 +31,7 @@ public final class NodeRunner implements ServerRunner {
                         + ") listens on "
                         + config.listen().at(config.listen().rest()));
         System.out.flush();
-        return server.join();
+        server.join();
+        return 0;
     }
 }

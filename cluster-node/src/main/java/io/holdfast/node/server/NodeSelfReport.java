@@ -1,62 +1,64 @@
 package io.holdfast.node.server;
 
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.node.service.AlertService;
 import io.holdfast.node.service.CertificateManager;
-import io.holdfast.node.site.PeerMonitor;
-import io.holdfast.node.site.SiteStateMachineDriver;
-import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.stores.DiskSpaceMonitor;
-import io.holdfast.node.stores.StoreReplicationService;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeSiteStatus;
 import io.holdfast.standard.Release;
-import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.HandshakeLimiter;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** What a node reports of itself to the other nodes. */
 final class NodeSelfReport {
-    private NodeSelfReport() {}
+    private final CoreWiring core;
+    private final StorageWiring storage;
+    private final AlertService alerts;
+    private final CertificateManager certificates;
+    private final DiskSpaceMonitor disks;
 
-    static NodeSiteStatus status(
-            Site site,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
-            SiteStateMachineDriver controller,
-            StoreReplicationService shipping,
-            HostHealthReport machine) {
-        return new NodeSiteStatus(
-                site,
-                controller == null ? "BOOT" : controller.role(),
-                Optional.of(log.lineage()),
-                watch.lastContactMicros().orElse(0L),
-                Release.CURRENT.toString(),
-                shipping.report(),
-                machine,
-                controller == null ? 0 : controller.state().config().revision());
-    }
-
-    static HostHealthReport machine(
-            Instant now,
-            DiskSpaceMonitor disks,
+    NodeSelfReport(
+            CoreWiring core,
             StorageWiring storage,
             AlertService alerts,
-            @Nullable CertificateManager certificates,
-            List<SecurityAlarmLog.Alarm> alarms) {
+            CertificateManager certificates) {
+        this.core = core;
+        this.storage = storage;
+        this.alerts = alerts;
+        this.certificates = certificates;
+        Path data = core.config.data();
+        this.disks =
+                new DiskSpaceMonitor(
+                        List.of(data, data.resolve("store"), data.resolve("catalog")), core.clock);
+    }
+
+    NodeSiteStatus status() {
+        HostHealthReport machine = machine();
+        return new NodeSiteStatus(
+                core.site,
+                core.authority.role().name(),
+                Optional.of(core.log.lineage()),
+                core.watch.lastContactMicros().orElse(0L),
+                Release.CURRENT.toString(),
+                storage.shipping.report(),
+                machine,
+                core.authority.driver().get().state().config().revision());
+    }
+
+    HostHealthReport machine() {
         return new HostHealthReport(
-                ChronoUnit.MICROS.between(Instant.EPOCH, now),
+                ChronoUnit.MICROS.between(Instant.EPOCH, core.clock.instant()),
                 disks.look(),
-                certificates == null ? List.of() : certificates.ending(),
+                certificates.ending(),
                 alerts.mute(),
-                storage.folder().flatMap(FolderChunkStore::bucket).map(ChunkStoreServer::bucket),
+                storage.folder.flatMap(FolderChunkStore::bucket).map(ChunkStoreServer::bucket),
                 storage.intake(disks),
                 HandshakeLimiter.floods(),
-                alarms);
+                core.alarms.alarms());
     }
 }

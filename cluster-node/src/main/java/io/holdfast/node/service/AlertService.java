@@ -2,7 +2,6 @@ package io.holdfast.node.service;
 
 import io.holdfast.node.alerts.AlertDispatcher;
 import io.holdfast.node.alerts.HealthSnapshot;
-import io.holdfast.node.api.AdminReport;
 import io.holdfast.node.api.AdminReportReader;
 import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
@@ -22,7 +21,6 @@ import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import java.security.PrivateKey;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,8 +30,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,14 +46,17 @@ public final class AlertService implements AutoCloseable {
     private final RaftClusterStateStore log;
     private final PeerMonitor watch;
     private final AlertDispatcher dispatcher;
-    private volatile @Nullable NodeApi api;
 
-    /** @param key of this node's certificate */
+    /**
+     * @param key of this node's certificate
+     * @param api the source of reports, which is assembled after this service has started
+     */
     public AlertService(
             NodeConfig config,
             PrivateKey key,
             RaftClusterStateStore log,
             PeerMonitor watch,
+            Supplier<NodeApi> api,
             Timing timing) {
         this.self = config.node();
         this.log = log;
@@ -66,23 +67,9 @@ public final class AlertService implements AutoCloseable {
                         config.data(),
                         key,
                         log::submit,
-                        scope -> report(scope, timing.clock().instant()),
+                        scope -> AdminReportReader.read(api.get(), scope, timing.clock().instant()),
                         threads,
                         timing);
-    }
-
-    /** Sets the API from which reports are read. It is put together after this service has started. */
-    public void reportFrom(NodeApi whole) {
-        api = whole;
-    }
-
-    private AdminReport report(AdminReportReader.Scope scope, Instant now) {
-        NodeApi whole = api;
-        if (whole == null) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE, "Node " + self + " is starting", "");
-        }
-        return AdminReportReader.read(whole, scope, now);
     }
 
     /** Begins to look. */

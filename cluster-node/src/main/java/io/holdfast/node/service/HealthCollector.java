@@ -56,13 +56,13 @@ public final class HealthCollector {
     private final Supplier<Mbr> mbr;
     private final SiteStateMachineDriver controller;
     private final Supplier<HostHealthReport> machine;
-    private final Supplier<List<Fact>> others;
+    private final List<HealthSource> sources;
     private final SecurityAlarmLog alarms;
     private final InstantSource clock;
 
     /**
      * @param machine this node's own
-     * @param others what catalogs and stores have told this node
+     * @param sources what catalogs and stores have told this node
      */
     public HealthCollector(
             String self,
@@ -74,7 +74,7 @@ public final class HealthCollector {
             Supplier<Mbr> mbr,
             SiteStateMachineDriver controller,
             Supplier<HostHealthReport> machine,
-            Supplier<List<Fact>> others,
+            List<HealthSource> sources,
             SecurityAlarmLog alarms,
             InstantSource clock) {
         this.self = self;
@@ -86,7 +86,7 @@ public final class HealthCollector {
         this.mbr = mbr;
         this.controller = controller;
         this.machine = machine;
-        this.others = others;
+        this.sources = List.copyOf(sources);
         this.alarms = alarms;
         this.clock = clock;
     }
@@ -125,7 +125,8 @@ public final class HealthCollector {
             report.notes().forEach(d -> facts.add(new Fact.Damage(where, d)));
         }
         facts.addAll(PoolHealthChecks.facts(StateQueries.in(state)));
-        others.get().stream()
+        sources.stream()
+                .flatMap(HealthSource::facts)
                 .filter(f -> !(f instanceof Fact.Unanswered silent) || isNews(silent))
                 .forEach(facts::add);
         machines(facts, state);

@@ -130,7 +130,8 @@ public final class NodeApiService implements CoreApi {
             CertificateManager certificates,
             Function<Endpoint, NodeApi> nodes,
             InstantSource clock,
-            RandomGenerator random) {
+            RandomGenerator random,
+            UnaryOperator<ClientView> live) {
         this.self = self;
         this.log = log;
         this.site = site;
@@ -147,7 +148,8 @@ public final class NodeApiService implements CoreApi {
         this.alerts = alerts;
         this.certificates = certificates;
         this.pieces = new PieceService(this::lookup, peers, marker, status);
-        this.resources = new ResourceService(log, gc, pieces::need, certificates::isSigned, clock);
+        this.resources =
+                new ResourceService(log, gc, pieces::need, certificates::isSigned, clock, live);
         this.work =
                 new JobService(
                         this::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
@@ -210,11 +212,6 @@ public final class NodeApiService implements CoreApi {
     @Override
     public List<ResourceView> resources(@Nullable String type) {
         return router.read(leader -> leader.resources(type), () -> resources.resources(type));
-    }
-
-    /** Sets what adds to a client's view that which only the leader's memory has. */
-    public void describesClientsBy(UnaryOperator<ClientView> described) {
-        resources.describesClientsBy(described);
     }
 
     @Override

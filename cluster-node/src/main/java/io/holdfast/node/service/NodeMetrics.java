@@ -54,8 +54,8 @@ public final class NodeMetrics {
     private final HealthCollector collector;
     private final SecurityAlarmLog alarms;
     private final InstantSource clock;
-    private Supplier<List<CertificateView>> certificates = List::of;
-    private Supplier<Optional<ClientBudgets>> budgets = Optional::empty;
+    private final Supplier<List<CertificateView>> certificates;
+    private final Optional<ClientBudgets> budgets;
 
     /**
      * @param shown whether a job's piece may be shown DR_PROTECTED
@@ -71,7 +71,9 @@ public final class NodeMetrics {
             Predicate<JobRecord> shown,
             HealthCollector collector,
             SecurityAlarmLog alarms,
-            InstantSource clock) {
+            InstantSource clock,
+            Supplier<List<CertificateView>> certificates,
+            Optional<ClientBudgets> budgets) {
         this.node = node;
         this.site = site;
         this.log = log;
@@ -83,16 +85,8 @@ public final class NodeMetrics {
         this.collector = collector;
         this.alarms = alarms;
         this.clock = clock;
-    }
-
-    /** Sets the source of this node's certificates and those it has seen. */
-    public void tells(Supplier<List<CertificateView>> known) {
-        certificates = known;
-    }
-
-    /** Sets the source of the storage's budgets, available once the storage is running. */
-    public void countsRefusalsOf(Supplier<Optional<ClientBudgets>> storage) {
-        budgets = storage;
+        this.certificates = certificates;
+        this.budgets = budgets;
     }
 
     public MetricsView view() {
@@ -134,7 +128,7 @@ public final class NodeMetrics {
         shipping.status().ifPresent(s -> shipping(sheet, s));
         store.ifPresent(s -> store(sheet, s));
         store.flatMap(FolderChunkStore::bucket).ifPresent(b -> bucket(sheet, b.report()));
-        budgets.get().ifPresent(b -> refusals(sheet, b));
+        budgets.ifPresent(b -> refusals(sheet, b));
         collection(sheet, state);
         alarms.alarms()
                 .forEach(a ->

@@ -62,7 +62,9 @@ final class ResourceService {
     private final Predicate<Resource> hasPieces;
     private final Predicate<DomainKeyResource> isSigned;
     private final InstantSource clock;
-    private volatile UnaryOperator<ClientView> live = UnaryOperator.identity();
+
+    /** Adds to a client's view what only the leader's memory has. */
+    private final UnaryOperator<ClientView> live;
 
     /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
     ResourceService(
@@ -70,12 +72,14 @@ final class ResourceService {
             GcCoordinator gc,
             Predicate<Resource> hasPieces,
             Predicate<DomainKeyResource> isSigned,
-            InstantSource clock) {
+            InstantSource clock,
+            UnaryOperator<ClientView> live) {
         this.isSigned = isSigned;
         this.log = log;
         this.gc = gc;
         this.hasPieces = hasPieces;
         this.clock = clock;
+        this.live = live;
     }
 
     /** By type and name. */
@@ -105,11 +109,6 @@ final class ResourceService {
         return BackupFreshness.clients(StateQueries.in(log.state()), clock.instant()).stream()
                 .map(live)
                 .toList();
-    }
-
-    /** Sets what adds to a client's view that which the cluster state does not have. */
-    void describesClientsBy(UnaryOperator<ClientView> described) {
-        live = described;
     }
 
     ResourceView put(ResourceView view) {

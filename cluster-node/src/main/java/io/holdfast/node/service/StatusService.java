@@ -72,10 +72,10 @@ public final class StatusService {
     private final Supplier<Mbr> mbr;
     private final HealthCollector collector;
     private final InstantSource clock;
-    private volatile Supplier<Optional<String>> keyring = Optional::empty;
-    private volatile Supplier<Stream<WaitReason>> waits = Stream::of;
     private final ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor();
-    private @Nullable SiteStateMachineDriver controller;
+    private final SiteStateMachineDriver controller;
+    private final Supplier<Optional<String>> keyring;
+    private final Supplier<Stream<WaitReason>> waits;
 
     public StatusService(
             String self,
@@ -88,7 +88,10 @@ public final class StatusService {
             WriteAckWaiter acks,
             Supplier<Mbr> mbr,
             HealthCollector collector,
-            InstantSource clock) {
+            InstantSource clock,
+            SiteStateMachineDriver controller,
+            Supplier<Optional<String>> keyring,
+            Supplier<Stream<WaitReason>> waits) {
         this.self = self;
         this.site = site;
         this.log = log;
@@ -100,31 +103,14 @@ public final class StatusService {
         this.mbr = mbr;
         this.collector = collector;
         this.clock = clock;
-    }
-
-    /** @param keyringOnDisk the source of {@link HealthView#keyring} */
-    public void bind(
-            SiteStateMachineDriver newController, Supplier<Optional<String>> keyringOnDisk) {
-        keyring = keyringOnDisk;
-        controller = newController;
-    }
-
-    /** Sets the source of what jobs wait for, which only the leader knows. */
-    public void countsWaits(Supplier<Stream<WaitReason>> ofLeader) {
-        waits = ofLeader;
-    }
-
-    private SiteStateMachineDriver controller() {
-        SiteStateMachineDriver bound = controller;
-        if (bound == null) {
-            throw new IllegalStateException("not bound to its controller");
-        }
-        return bound;
+        this.controller = controller;
+        this.keyring = keyring;
+        this.waits = waits;
     }
 
     /** Where catalogs are read while this node answers by itself. */
     Site siteToRead(StateQueries lookup) {
-        SiteStateMachineDriver c = controller();
+        SiteStateMachineDriver c = controller;
         return c.state().mayCommand() ? lookup.state().epoch().site() : site;
     }
 
@@ -139,7 +125,7 @@ public final class StatusService {
         CompletableFuture.allOf(stores, catalogs).join();
         ClusterState state = log.state();
         StateQueries lookup = StateQueries.in(state);
-        SiteStateMachineDriver c = controller();
+        SiteStateMachineDriver c = controller;
         // In this order: a role that comes meanwhile must not be shown with the epoch before it.
         String role = c.role();
         Epoch epoch = c.epoch();
@@ -217,8 +203,8 @@ public final class StatusService {
         if (behind && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
             oldest = Math.min(oldest, Math.max(1, state.repl().sinceMicros()));
         }
-        Site active = controller().epoch().site();
-        if (active != site && !controller().serves()) {
+        Site active = controller.epoch().site();
+        if (active != site && !controller.serves()) {
             // What it has done since may never have come here.
             oldest = Math.min(oldest, watch.silentSince(active).orElse(oldest));
         }
@@ -226,13 +212,12 @@ public final class StatusService {
     }
 
     private Optional<NodeAddress> leader(Mbr record) {
-        return (log.leads() ? Optional.of(self) : controller().activeLeader())
-                .flatMap(record::node);
+        return (log.leads() ? Optional.of(self) : controller.activeLeader()).flatMap(record::node);
     }
 
     private List<StatusView.Member> members(Mbr record, Optional<NodeAddress> leader) {
         List<StatusView.Member> members = new ArrayList<>();
-        SiteStateMachineDriver c = controller();
+        SiteStateMachineDriver c = controller;
         record.node(self)
                 .ifPresent(n ->
                         members.add(
@@ -480,7 +465,7 @@ public final class StatusService {
     // ---------------------------------------------------------------- health
 
     HealthView health() {
-        SiteStateMachineDriver c = controller();
+        SiteStateMachineDriver c = controller;
         Map<String, String> checks = new TreeMap<>();
         checks.put("raft", log.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
         checks.put("site", c.problem().isEmpty() ? "ok" : c.problem());

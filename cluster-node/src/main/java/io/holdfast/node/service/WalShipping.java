@@ -79,7 +79,7 @@ public final class WalShipping {
 
     private record Return(UUID lineage, long lastIndex, UUID client) {}
 
-    private volatile BooleanSupplier leads = () -> false;
+    private final BooleanSupplier leads;
     private volatile Instant leadsSince = Instant.MAX;
 
     public WalShipping(
@@ -87,7 +87,9 @@ public final class WalShipping {
             NodeRpcClients peers,
             JobRunner jobs,
             JobProgressTracker journal,
+            BooleanSupplier leads,
             InstantSource clock) {
+        this.leads = leads;
         this.log = log;
         this.peers = peers;
         this.jobs = jobs;
@@ -101,9 +103,7 @@ public final class WalShipping {
      *
      * @param stir keeps the node from resting while WAL is shipped
      */
-    public Runnable rounds(
-            BooleanSupplier serves, Runnable stir, Consumer<Requests.Backup> startBackup) {
-        leads = serves;
+    public Runnable rounds(Runnable stir, Consumer<Requests.Backup> startBackup) {
         leadsSince = clock.instant();
         progress.clear();
         settled.clear();

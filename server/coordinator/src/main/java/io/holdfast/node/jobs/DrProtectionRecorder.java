@@ -57,11 +57,15 @@ public final class DrProtectionRecorder {
     private final DrMarkAckTracker marks = new DrMarkAckTracker();
     private final PiecePresencePoller proofs =
             new PiecePresencePoller(Duration.ofSeconds(1), System::nanoTime);
-    private volatile BooleanSupplier isOtherSiteHurt = () -> false;
 
-    public DrProtectionRecorder(RaftClusterStateStore log, NodeRpcClients peers) {
+    /** No mark is shown while a store at DR, or at the other site, has unrepaired damage. */
+    private final BooleanSupplier isOtherSiteHurt;
+
+    public DrProtectionRecorder(
+            RaftClusterStateStore log, NodeRpcClients peers, BooleanSupplier isOtherSiteHurt) {
         this.log = log;
         this.peers = peers;
+        this.isOtherSiteHurt = isOtherSiteHurt;
     }
 
     /** One round over the unprotected pieces. @return how many were marked */
@@ -235,11 +239,6 @@ public final class DrProtectionRecorder {
     private boolean isShown(UUID job) {
         return marks.isShown(log.lineage(), job, log.protectedIndex())
                 && !isOtherSiteHurt.getAsBoolean();
-    }
-
-    /** Nothing is shown while a store at DR, or at the other site, has damage that is not repaired. */
-    public void distrustsWhile(BooleanSupplier otherSiteIsHurt) {
-        isOtherSiteHurt = otherSiteIsHurt;
     }
 
     /** Whether every complete piece of a state is shown DR_PROTECTED. */

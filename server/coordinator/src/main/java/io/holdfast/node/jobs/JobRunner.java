@@ -75,8 +75,8 @@ public final class JobRunner implements AutoCloseable {
     private final JobSlots slots;
     private final Semaphore lobby = new Semaphore(MAX_CALLED, true);
 
-    private volatile BooleanSupplier commands = () -> true;
-    private volatile Preparation preparation = (_, _) -> {};
+    private final BooleanSupplier commands;
+    private final Preparation preparation;
     private volatile boolean working;
 
     /** How long an agent may be silent, or answer with a higher epoch that no node tells of. */
@@ -144,14 +144,27 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** @param alarms receives alarms about false reports from agents */
+    /**
+     * @param alarms receives alarms about false reports from agents
+     * @param commands the right to command agents, which a paused process may have lost
+     */
     public JobRunner(
             RaftClusterStateStore log,
             NodeRpcClients peers,
             JobProgressTracker journal,
             SecurityAlarmSink alarms,
+            BooleanSupplier commands,
+            Preparation preparation,
             Duration agentLostAfter) {
-        this(log, peers, journal, alarms, JobFinalizer.LOST_AFTER, () -> agentLostAfter);
+        this(
+                log,
+                peers,
+                journal,
+                alarms,
+                commands,
+                preparation,
+                JobFinalizer.LOST_AFTER,
+                () -> agentLostAfter);
     }
 
     JobRunner(
@@ -159,9 +172,13 @@ public final class JobRunner implements AutoCloseable {
             NodeRpcClients peers,
             JobProgressTracker journal,
             SecurityAlarmSink alarms,
+            BooleanSupplier commands,
+            Preparation preparation,
             Duration lostAfter,
             Supplier<Duration> agentLostAfter) {
         this.agentLostAfter = agentLostAfter;
+        this.commands = commands;
+        this.preparation = preparation;
         this.log = log;
         this.peers = peers;
         this.capacities = new StorageCapacityCache(peers);
@@ -386,16 +403,6 @@ public final class JobRunner implements AutoCloseable {
             LOG.error("Job {} stays open", id, e);
         }
         stuck.add(id);
-    }
-
-    /** Sets the step that pushes a job's methods to its agent. Call before starting. */
-    public void preparesWith(Preparation methods) {
-        preparation = methods;
-    }
-
-    /** Sets the condition for commanding agents, which a paused process may have lost. */
-    public void commandsWhile(BooleanSupplier mayCommand) {
-        commands = mayCommand;
     }
 
     private void run(UUID id, Follower follower, JobSlots.Claim slot) throws InterruptedException {

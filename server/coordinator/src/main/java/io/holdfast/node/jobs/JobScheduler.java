@@ -66,49 +66,44 @@ public final class JobScheduler {
     private final Supplier<ClusterState> record;
     private final InstantSource clock;
 
-    private Consumer<Requests.Backup> start = _ -> {};
-    private Consumer<Requests.Rehearsal> rehearse = _ -> {};
     private Instant checked;
     private Instant nextLook = Instant.MIN;
     private @Nullable Epoch led;
     private Set<UUID> survivors = Set.of();
     private final DueBackupQueue waiting = new DueBackupQueue();
-    private Predicate<UUID> isAtWork = _ -> true;
-    private Predicate<UUID> isReading = _ -> true;
-    private Predicate<UUID> isConnected = _ -> false;
-    private Supplier<Set<Endpoint>> silentCatalogs = Set::of;
-    private Function<Endpoint, StorageCapacity> capacities = _ -> StorageCapacity.UNKNOWN;
+    private final Consumer<Requests.Backup> start;
+    private final Consumer<Requests.Rehearsal> rehearse;
+    private final Predicate<UUID> isAtWork;
+    private final Predicate<UUID> isReading;
+    private final Predicate<UUID> isConnected;
+    private final Supplier<Set<Endpoint>> silentCatalogs;
+    private final Function<Endpoint, StorageCapacity> capacities;
 
-    /** A scheduler of what the cluster state says, as of now. */
-    public JobScheduler(Supplier<ClusterState> record, InstantSource clock) {
+    /**
+     * @param isAtWork whether a job's agent has answered and is not done
+     * @param isReading whether a job has got past its start
+     * @param isConnected whether a roaming client can be reached
+     */
+    public JobScheduler(
+            Supplier<ClusterState> record,
+            InstantSource clock,
+            Consumer<Requests.Backup> start,
+            Consumer<Requests.Rehearsal> rehearse,
+            Predicate<UUID> isAtWork,
+            Predicate<UUID> isReading,
+            Predicate<UUID> isConnected,
+            Supplier<Set<Endpoint>> silentCatalogs,
+            Function<Endpoint, StorageCapacity> capacities) {
         this.record = record;
         this.clock = clock;
         this.checked = clock.instant();
-    }
-
-    public void startsWith(Consumer<Requests.Backup> starter) {
-        start = starter;
-    }
-
-    public void rehearsesWith(Consumer<Requests.Rehearsal> rehearser) {
-        rehearse = rehearser;
-    }
-
-    /** What the leader knows beside the cluster state: which jobs have an agent at work, and which catalogs are silent. */
-    public void heeds(Predicate<UUID> atWork, Supplier<Set<Endpoint>> silent) {
-        isAtWork = atWork;
-        silentCatalogs = silent;
-    }
-
-    /** What storages take, and which jobs have got past their start. */
-    public void admitsBy(Function<Endpoint, StorageCapacity> ofStorages, Predicate<UUID> reading) {
-        isReading = reading;
-        capacities = ofStorages;
-    }
-
-    /** Sets the check whether a roaming client can be reached. */
-    public void reaches(Predicate<UUID> connected) {
-        isConnected = connected;
+        this.start = start;
+        this.rehearse = rehearse;
+        this.isAtWork = isAtWork;
+        this.isReading = isReading;
+        this.isConnected = isConnected;
+        this.silentCatalogs = silentCatalogs;
+        this.capacities = capacities;
     }
 
     /** One reason for each due backup that has no job yet. Does not block. */

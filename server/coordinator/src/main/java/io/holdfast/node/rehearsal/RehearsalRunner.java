@@ -67,7 +67,7 @@ public final class RehearsalRunner implements AutoCloseable {
     private final InstantSource clock;
     private final RandomGenerator random;
     private final Path folder;
-    private volatile Optional<ProxyDetector> agentProxy = Optional.empty();
+    private final ProxyDetector agentProxy;
     private boolean running;
     private @Nullable RehearsalSandbox open;
     private boolean closed;
@@ -84,7 +84,8 @@ public final class RehearsalRunner implements AutoCloseable {
             Optional<ChunkStore> store,
             Optional<CatalogDatabase> catalog,
             InstantSource clock,
-            RandomGenerator random)
+            RandomGenerator random,
+            ProxyDetector agentProxy)
             throws IOException {
         this.config = config;
         this.raft = raft;
@@ -99,16 +100,12 @@ public final class RehearsalRunner implements AutoCloseable {
         this.random = random;
         this.folder = config.data().resolve("rehearsal");
         RehearsalSandbox.remove(folder);
+        this.agentProxy = agentProxy;
     }
 
     /** Whether this node can hold a sandbox now: passive, with storage and catalog. */
     public boolean isPossible() {
         return site.state().role() == SiteRole.STANDBY && store.isPresent() && catalog.isPresent();
-    }
-
-    /** Sets how a sandbox reaches roaming agents. */
-    public void reachesAgentsBy(ProxyDetector proxy) {
-        agentProxy = Optional.of(proxy);
     }
 
     /** Whether a sandbox reads the node's store. */
@@ -203,7 +200,7 @@ public final class RehearsalRunner implements AutoCloseable {
                     "Name it among the device's storages again; see: holdfast storage pool");
         }
         TlsMaterial tls = identity();
-        agentProxy.ifPresent(tls::reachesAgentsBy);
+        tls.reachesAgentsBy(agentProxy);
         RehearsalRun run =
                 new RehearsalRun(
                         id,

@@ -34,7 +34,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles calls from other nodes: Raft calls through {@link RaftSiteRpcHandler}, promises through the site state machine, and a
@@ -50,7 +49,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     private final RaftClusterStateStore log;
     private final NodeRpcClients peers;
     private final Map<String, Long> acks = new ConcurrentHashMap<>();
-    private @Nullable SiteStateMachineDriver controller;
+    private final Supplier<SiteStateMachineDriver> controller;
 
     public NodeSiteRpcHandler(
             RaftHost raft,
@@ -59,16 +58,14 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
             Supplier<NodeSiteStatus> status,
             SiteSwitchSteps actions,
             RaftClusterStateStore log,
-            NodeRpcClients peers) {
+            NodeRpcClients peers,
+            Supplier<SiteStateMachineDriver> controller) {
         super(raft, guard, sender, status);
         this.guard = guard;
         this.actions = actions;
         this.log = log;
         this.peers = peers;
-    }
-
-    public void bind(SiteStateMachineDriver newController) {
-        controller = newController;
+        this.controller = controller;
     }
 
     /** How many of these nodes have acknowledged something within a time. */
@@ -94,16 +91,12 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     /** {@inheritDoc} The reason names the candidate: two cannot get the same epoch. */
     @Override
     public Epoch promise(Epoch epoch, String reason) throws IOException, StaleEpochException {
-        SiteStateMachineDriver bound = controller;
-        if (bound == null) {
-            throw new SubmitException.Unavailable("This node is starting.", null);
-        }
         if (!PeerIdentity.current().id().equals(reason)) {
             throw new IllegalArgumentException(
                     "Node " + PeerIdentity.current().id() + " asks for a promise to " + reason);
         }
         guard.requirePossible(epoch);
-        Optional<Epoch> standing = bound.promiseAsked(reason, epoch);
+        Optional<Epoch> standing = controller.get().promiseAsked(reason, epoch);
         if (standing.isPresent()) {
             throw new StaleEpochException(epoch, standing.get());
         }
@@ -113,11 +106,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     @Override
     public boolean askWitness(String candidate, Set<String> lost, long term, long question)
             throws IOException {
-        SiteStateMachineDriver bound = controller;
-        if (bound == null) {
-            throw new SubmitException.Unavailable("This node is starting.", null);
-        }
-        return bound.witnessAsked(candidate, lost, term, question);
+        return controller.get().witnessAsked(candidate, lost, term, question);
     }
 
     @Override
@@ -148,10 +137,9 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
 
     /** A member that may hold something of its own joins only after that is archived and offered. */
     private void requireReconciled(Epoch epoch) throws SubmitException.Unavailable {
-        SiteStateMachineDriver bound = controller;
+        SiteStateMachineDriver bound = controller.get();
         boolean ready =
-                bound != null
-                        && bound.state().epoch().equals(epoch)
+                bound.state().epoch().equals(epoch)
                         && (bound.state().role() == SiteRole.STANDBY
                                 || bound.state().role() == SiteRole.WITNESS
                                 || bound.state().role() == SiteRole.AWAIT_CONFIRM

@@ -128,7 +128,6 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** Starts from the persisted state. */
     public void start(SiteRoleFile durable) {
-        operations.bind(this);
         SiteRole role =
                 switch (durable.role()) {
                     case "ACTIVE", "DRAINING" -> SiteRole.ACTIVE;

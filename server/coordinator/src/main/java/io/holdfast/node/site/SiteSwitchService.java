@@ -61,7 +61,7 @@ public final class SiteSwitchService {
     private final SiteDependencies.Services services;
     private final FailoverPreflight preflight;
     private final SwitchoverDrain planned;
-    private @Nullable SiteStateMachineDriver controller;
+    private final Supplier<SiteStateMachineDriver> controller;
     private @Nullable RunningSiteSwitch running;
     private @Nullable RunningSiteSwitch finished;
 
@@ -76,7 +76,8 @@ public final class SiteSwitchService {
             SiteDependencies.PeerReports watch,
             SiteDependencies.Steps actions,
             SiteDependencies.Services services,
-            Supplier<Mbr> mbr) {
+            Supplier<Mbr> mbr,
+            Supplier<SiteStateMachineDriver> controller) {
         this.self = self;
         this.site = site;
         this.log = log;
@@ -85,23 +86,12 @@ public final class SiteSwitchService {
         this.services = services;
         this.preflight = new FailoverPreflight(self, host, site, log, watch, mbr);
         this.planned = new SwitchoverDrain(self, log, services, this::current, this::step);
+        this.controller = controller;
     }
 
     /** The drain and the barrier of a switchover. */
     SwitchoverDrain planned() {
         return planned;
-    }
-
-    void bind(SiteStateMachineDriver newController) {
-        controller = newController;
-    }
-
-    private SiteStateMachineDriver controller() {
-        SiteStateMachineDriver bound = controller;
-        if (bound == null) {
-            throw new IllegalStateException("not bound to its controller");
-        }
-        return bound;
     }
 
     // ---------------------------------------------------------------- pre-flight
@@ -110,7 +100,7 @@ public final class SiteSwitchService {
         if (site == Site.WITNESS) {
             throw refusal("a witness stores no backup and is never active");
         }
-        return preflight.look(controller());
+        return preflight.look(controller.get());
     }
 
     // ---------------------------------------------------------------- failover
@@ -124,7 +114,7 @@ public final class SiteSwitchService {
                         request.operation(),
                         "failover: " + request.reason(),
                         request.operator(),
-                        request.force() && FailoverPreflight.handsOver(controller().state()),
+                        request.force() && FailoverPreflight.handsOver(controller.get().state()),
                         SwitchoverTimeouts.DEFAULT);
         if (!mine.done.isDone() && mine.steps().isEmpty()) {
             PreflightView before = preflight();
@@ -143,7 +133,7 @@ public final class SiteSwitchService {
                                                 SiteRole.valueOf(d.state()),
                                                 d.promise().orElse(mine.from)))
                                 .toList();
-                controller().post(new SiteEvent.OperatorFailover(request.force(), sights));
+                controller.get().post(new SiteEvent.OperatorFailover(request.force(), sights));
             }
         }
         Epoch opened = await(mine, "failover", COMMAND_LIMIT);
@@ -168,7 +158,7 @@ public final class SiteSwitchService {
      * up, this one continues on that basis, by a failover into a new epoch; never while a node there responds. See ADR 0009.
      */
     void goOnAlone() {
-        SiteState state = controller().state();
+        SiteState state = controller.get().state();
         boolean waits =
                 state.role() == SiteRole.AWAIT_CONFIRM && !state.group().stretched() && log.leads();
         Optional<SiteWaitWaiver> word =
@@ -199,7 +189,7 @@ public final class SiteSwitchService {
     }
 
     private ApiException refusal(String message) {
-        SiteStateMachineDriver c = controller();
+        SiteStateMachineDriver c = controller.get();
         return new ApiException(
                 ApiException.Kind.REFUSED,
                 "Refused at node " + self + ": " + message,
@@ -237,7 +227,7 @@ public final class SiteSwitchService {
 
     private synchronized RunningSiteSwitch begun(
             UUID operation, String reason, String operator, SwitchoverTimeouts limits) {
-        SiteStateMachineDriver c = controller();
+        SiteStateMachineDriver c = controller.get();
         RunningSiteSwitch next =
                 new RunningSiteSwitch(
                         operation, reason, operator, c.state().epoch(), log.lineage(), limits);
@@ -278,7 +268,7 @@ public final class SiteSwitchService {
 
     /** The progress of one of the two newest commands; otherwise empty. Does not block. */
     Optional<MoveView> move(UUID operation) {
-        return known(operation).map(c -> c.soFar(doing(c, controller().state())));
+        return known(operation).map(c -> c.soFar(doing(c, controller.get().state())));
     }
 
     private synchronized Optional<RunningSiteSwitch> known(UUID operation) {
@@ -327,7 +317,8 @@ public final class SiteSwitchService {
         if (now != null && !now.done.isDone()) {
             // A switchover is refused while the other site lacks too much.
             boolean lags =
-                    controller().role().equals("ACTIVE") && !log.state().awaitedPieces().isEmpty();
+                    controller.get().role().equals("ACTIVE")
+                            && !log.state().awaitedPieces().isEmpty();
             fail(now, refusal(reason + (lags ? SwitchoverDrain.waitsFor(log.state()) : "")));
         }
     }
@@ -430,7 +421,7 @@ public final class SiteSwitchService {
         boolean forced = kind == EpochChangeKind.FORCED;
         String reason = forced && now != null ? now.reason : words(kind);
         String operator = now == null ? "node " + self : now.operator;
-        UUID lineage = controller().lineageOf(epoch);
+        UUID lineage = controller.get().lineageOf(epoch);
         ClusterState state =
                 actions.seed(lineage, epoch, kind, reason, operator, forced ? lastContact() : 0);
         log.use(lineage);
@@ -498,7 +489,7 @@ public final class SiteSwitchService {
     private boolean standsBy(NodeDescription peer) {
         return peer.epoch()
                 .map(in -> new SiteEvent.Sight(peer.node(), SiteRole.valueOf(peer.state()), in))
-                .filter(sight -> sight.standsByIn(controller().state().epoch()))
+                .filter(sight -> sight.standsByIn(controller.get().state().epoch()))
                 .isPresent();
     }
 
@@ -512,7 +503,7 @@ public final class SiteSwitchService {
         if (target == site) {
             throw refusal("site " + site.word() + " is active already");
         }
-        ReturnedSiteViews.requireSigned(log.state(), controller().role());
+        ReturnedSiteViews.requireSigned(log.state(), controller.get().role());
         StateQueries before = StateQueries.in(log.state());
         List<String> suspendedBefore =
                 ApiViewFactory.suspended(before, site).stream().map(s -> s.name()).toList();
@@ -533,7 +524,8 @@ public final class SiteSwitchService {
                             .findFirst()
                             .orElse("nobody at site " + target.word());
             mine.step("pre-flight", "coordinator " + coordinator);
-            controller()
+            controller
+                    .get()
                     .post(
                             new SiteEvent.OperatorSwitchover(
                                     coordinator,
@@ -554,9 +546,9 @@ public final class SiteSwitchService {
                 mine.from.toString(),
                 opened.toString(),
                 mine.fromLineage,
-                controller().state().group().stretched()
+                controller.get().state().group().stretched()
                         ? log.lineage()
-                        : controller().lineageOf(opened),
+                        : controller.get().lineageOf(opened),
                 ApiViewFactory.rewritten(lookup),
                 suspendedBefore.stream()
                         .filter(n -> ApiViewFactory.goOn(lookup, target).contains(n))
@@ -638,7 +630,7 @@ public final class SiteSwitchService {
                 log.submit(
                         new StateCommand.EpochChange(
                                 epoch,
-                                controller().lineageOf(epoch),
+                                controller.get().lineageOf(epoch),
                                 Optional.of(log.lineage()),
                                 0,
                                 log.appliedIndex(),
@@ -666,7 +658,7 @@ public final class SiteSwitchService {
         log.changeEpoch(
                 new StateCommand.EpochChange(
                         epoch,
-                        controller().lineageOf(epoch),
+                        controller.get().lineageOf(epoch),
                         Optional.of(log.lineage()),
                         0,
                         log.appliedIndex(),

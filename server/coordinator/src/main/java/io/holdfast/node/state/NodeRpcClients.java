@@ -75,7 +75,7 @@ public final class NodeRpcClients implements AutoCloseable {
     private final ChannelCache channels;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
-    private volatile Supplier<ClusterState> record = ClusterState::empty;
+    private final Supplier<ClusterState> record;
 
     /** @param alarms notified when somebody else answers than was meant */
     public NodeRpcClients(
@@ -83,18 +83,15 @@ public final class NodeRpcClients implements AutoCloseable {
             Supplier<Epoch> epoch,
             Supplier<Mbr> mbr,
             SecurityAlarmSink alarms,
-            InstantSource clock) {
+            InstantSource clock,
+            Supplier<ClusterState> record) {
         this.clock = clock;
         this.tls = tls;
         this.epoch = epoch;
         this.mbr = mbr;
         this.alarms = alarms;
         this.channels = new ChannelCache(tls, alarms);
-    }
-
-    /** Sets the source of the pool maps. */
-    public void follows(Supplier<ClusterState> state) {
-        record = state;
+        this.record = record;
     }
 
     public RequestContext context() {

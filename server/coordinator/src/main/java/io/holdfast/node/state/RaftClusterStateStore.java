@@ -37,9 +37,9 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     private final Supplier<Epoch> epoch;
     private final Consumer<Epoch> higherEpoch;
     private final SecurityAlarmSink alarms;
+    private final MixedVersionGuard oldNodes;
     private volatile UUID lineage;
     private volatile SiteAckProgress acknowledged = SiteAckProgress.NOTHING;
-    private volatile MixedVersionGuard oldNodes = MixedVersionGuard.NONE;
     private volatile ClusterState last = ClusterState.empty();
 
     public RaftClusterStateStore(
@@ -47,12 +47,14 @@ public final class RaftClusterStateStore implements ClusterStateStore {
             UUID lineage,
             Supplier<Epoch> epoch,
             Consumer<Epoch> higherEpoch,
-            SecurityAlarmSink alarms) {
+            SecurityAlarmSink alarms,
+            MixedVersionGuard oldNodes) {
         this.raft = raft;
         this.lineage = lineage;
         this.epoch = epoch;
         this.higherEpoch = higherEpoch;
         this.alarms = alarms;
+        this.oldNodes = oldNodes;
     }
 
     /** The lineage that is written to. */
@@ -64,11 +66,6 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     @Override
     public void use(UUID newLineage) {
         lineage = newLineage;
-    }
-
-    /** From now on, nothing is written that these could not follow. */
-    public void heed(MixedVersionGuard nodes) {
-        oldNodes = nodes;
     }
 
     /** The nodes that can keep a command from being written. */

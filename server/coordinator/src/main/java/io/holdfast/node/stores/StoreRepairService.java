@@ -10,6 +10,8 @@ import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.pool.PoolRebalancer;
+import io.holdfast.replication.ship.ShipReport;
+import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.ship.StoreScrubber;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
@@ -35,10 +37,11 @@ import java.util.stream.Stream;
 public final class StoreRepairService implements AutoCloseable {
     private final StoreScrubber scrub;
     private final StoreVerifier verifier;
+    private final FolderChunkStore store;
+    private final PoolRebalancer rebalancer;
 
     /**
      * @param own where this store is served
-     * @param shipping knows the other site's store, and tells others of damage in this one
      * @param folder where it is noted how far the scrub is
      */
     public StoreRepairService(
@@ -46,11 +49,11 @@ public final class StoreRepairService implements AutoCloseable {
             Endpoint own,
             Site site,
             RaftClusterStateStore log,
-            StoreReplicationService shipping,
             PoolMemberRunner member,
             Path folder,
             InstantSource clock) {
-        PoolRebalancer rebalancer = member.leveller();
+        this.store = store;
+        this.rebalancer = member.leveller();
         FrameRepairer repairer =
                 new FrameRepairer(
                         store, rebalancer.sources(), piece -> member.budget(member.payer(piece)));
@@ -84,15 +87,19 @@ public final class StoreRepairService implements AutoCloseable {
                                 Sets.union(
                                         expected(log.state(), own, site, store.incarnation()),
                                         rebalancer.expected()));
-        shipping.tells(
-                () ->
-                        Stream.of(
-                                        store.failure().stream().map(StoreVerifier::failed),
-                                        sentences(scrub.report()).stream(),
-                                        rebalancer.sentences().stream())
-                                .flatMap(some -> some)
-                                .toList(),
-                () -> Stream.concat(rebalancer.notes().stream(), notes(scrub).stream()).toList());
+    }
+
+    /** The store's damage, and harmless notes, for the other nodes. */
+    public ShipReport report() {
+        return new ShipReport(
+                ShipStatus.CatchUp.NONE,
+                Stream.of(
+                                store.failure().stream().map(StoreVerifier::failed),
+                                sentences(scrub.report()).stream(),
+                                rebalancer.sentences().stream())
+                        .flatMap(some -> some)
+                        .toList(),
+                Stream.concat(rebalancer.notes().stream(), notes(scrub).stream()).toList());
     }
 
     public void start() {

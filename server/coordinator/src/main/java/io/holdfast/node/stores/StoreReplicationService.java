@@ -88,15 +88,13 @@ public final class StoreReplicationService implements AutoCloseable {
     private final Path folder;
     private final ShipOptions options;
     private final InstantSource clock;
-    private volatile Supplier<List<String>> damage = List::of;
-    private volatile Supplier<List<String>> notes = List::of;
     private volatile @Nullable FrameShipper shipper;
     private volatile @Nullable Target peer;
     private volatile FrameRepairer.@Nullable RemoteStore source;
-    private volatile Runnable alongside = () -> {};
     private volatile Mapped mapped = new Mapped(ClusterState.empty(), null, Optional.empty());
     private volatile boolean closed;
     private final List<ManagedChannel> channels = new ArrayList<>();
+    private final Supplier<ShipReport> damage;
 
     /**
      * @param own where this node's storage listens; empty when it has none
@@ -118,7 +116,8 @@ public final class StoreReplicationService implements AutoCloseable {
             SecurityAlarmSink alarms,
             Path folder,
             Duration grace,
-            InstantSource clock) {
+            InstantSource clock,
+            Supplier<ShipReport> damage) {
         this.site = site;
         this.store = store;
         this.own = own;
@@ -131,20 +130,15 @@ public final class StoreReplicationService implements AutoCloseable {
         this.folder = folder;
         this.options = ShipOptions.DEFAULT.sessionsWithin(grace.dividedBy(4));
         this.clock = clock;
+        this.damage = damage;
     }
 
-    public void start(SiteStateMachineDriver controller) {
-        if (store.isPresent()) {
-            Thread.ofVirtual().name("shipping").start(() -> run(controller));
-        }
+    /** @param alongside runs before each round; it must not block */
+    public void start(SiteStateMachineDriver controller, Runnable alongside) {
+        Thread.ofVirtual().name("shipping").start(() -> run(controller, alongside));
     }
 
-    /** Says what else looks at the cluster state each time that this does; it must not block. */
-    public void alongside(Runnable look) {
-        alongside = look;
-    }
-
-    private void run(SiteStateMachineDriver controller) {
+    private void run(SiteStateMachineDriver controller, Runnable alongside) {
         while (!closed) {
             try {
                 alongside.run();
@@ -386,8 +380,7 @@ public final class StoreReplicationService implements AutoCloseable {
     public ShipReport report() {
         FrameShipper now = shipper;
         ShipReport shipped = now == null ? ShipReport.NONE : now.report();
-        return shipped.plus(new ShipReport(ShipStatus.CatchUp.NONE, damage.get(), notes.get()))
-                .with(flow());
+        return shipped.plus(damage.get()).with(flow());
     }
 
     private Optional<ShipFlow> flow() {
@@ -448,12 +441,6 @@ public final class StoreReplicationService implements AutoCloseable {
         return Stream.of(Site.DR, log.state().epoch().site().peer())
                 .distinct()
                 .anyMatch(where -> !at(where, watch).damage().isEmpty());
-    }
-
-    /** Tells others with each {@link #report} what is damaged here, and what else they should know, a sentence each. */
-    void tells(Supplier<List<String>> sentences, Supplier<List<String>> harmless) {
-        notes = harmless;
-        damage = sentences;
     }
 
     /** The other site's store, wherever it is when it is asked. */

@@ -11,6 +11,7 @@ import io.holdfast.agent.settings.DeviceSettingsService;
 import io.holdfast.node.jobs.DeviceFleet.House;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -42,7 +43,8 @@ final class DeviceNetwork implements AutoCloseable {
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
                         (who, kind, _) -> fleet.alarms.add(who + " " + kind),
-                        InstantSource.system());
+                        InstantSource.system(),
+                        ClusterState::empty);
         DeviceConnection.Factory real = DeviceConnection.over(peers);
         fleet.dial =
                 (address, client) -> {

@@ -21,7 +21,8 @@ class DrProtectionStoresTest {
             RealSites.Piece piece = sites.completed(1);
             sites.cluster.apply(sites.cluster.revocation(TestCluster.CRIT));
             sites.dr.stores(piece);
-            DrProtectionRecorder marker = new DrProtectionRecorder(sites.lead(), sites.peers());
+            DrProtectionRecorder marker =
+                    new DrProtectionRecorder(sites.lead(), sites.peers(), () -> false);
             List<JobRecord> waiting = sites.cluster.state().unprotectedPieces();
 
             assertThat(marker.whereNeeded(sites.cluster.lookup(), waiting)).isEmpty();

@@ -41,6 +41,7 @@ class FleetSchedulerTest {
     private TestCluster cluster =
             TestCluster.create().delete(TestCluster.CRIT).delete(TestCluster.NONCRIT);
     private Instant now = OPENS.minusSeconds(5);
+    private FakeLeader leader;
     private JobScheduler scheduler = leader();
     private final List<JobRecord> begun = new ArrayList<>();
 
@@ -73,9 +74,8 @@ class FleetSchedulerTest {
     }
 
     private JobScheduler leader() {
-        JobScheduler next = new JobScheduler(() -> cluster.state(), () -> now);
-        next.startsWith(this::open);
-        return next;
+        leader = new FakeLeader(this::open);
+        return leader.scheduler(() -> cluster.state(), () -> now);
     }
 
     private void open(Requests.Backup backup) {
@@ -156,7 +156,7 @@ class FleetSchedulerTest {
                 .asString()
                 .contains("missed-backup", "its limit of 3d has passed");
 
-        scheduler.reaches(laptop::equals);
+        leader.isConnected = laptop::equals;
         run(Duration.ofHours(1), true);
         assertThat(begun).as("once, and outside its window").hasSize(1);
         assertThat(BackupFreshness.facts(cluster.lookup(), now)).isEmpty();
@@ -164,7 +164,7 @@ class FleetSchedulerTest {
 
     @Test
     void interruptedBackupsOfARoamingClientAreRepeatedEverMoreSlowly() {
-        scheduler.reaches(onlyRoamingClient()::equals);
+        leader.isConnected = onlyRoamingClient()::equals;
 
         for (int round = 0; round < 360; round++) {
             run(Duration.ofSeconds(10), false);
@@ -231,11 +231,12 @@ class FleetSchedulerTest {
 
     @Test
     void aStartThatMeetsAnElectionIsTriedAgain() {
-        scheduler.startsWith(_ -> {
-            throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
-        });
+        leader.start =
+                _ -> {
+                    throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
+                };
         run(Duration.ofSeconds(10), true);
-        scheduler.startsWith(this::open);
+        leader.start = this::open;
         run(Duration.ofMinutes(1), true);
 
         assertThat(begun).hasSize(40);
@@ -259,13 +260,13 @@ class FleetSchedulerTest {
 
     @Test
     void asManyBeginAsTheStorageTakesAndTheOthersSayWhy() {
-        scheduler.admitsBy(_ -> new StorageCapacity(2, 16), _ -> true);
+        leader.capacity = new StorageCapacity(2, 16);
         run(Duration.ofMinutes(10), false);
         assertThat(begun).hasSize(2).allMatch(this::isCritical);
         assertThat(late()).isEmpty();
         assertThat(waits()).containsExactly("stream 38");
 
-        scheduler.admitsBy(_ -> new StorageCapacity(34, 16), _ -> true);
+        leader.capacity = new StorageCapacity(34, 16);
         run(Duration.ofSeconds(10), false);
         assertThat(begun).as("four are left for manual backups").hasSize(30);
         assertThat(waits()).containsExactly("stream 10");
@@ -273,7 +274,8 @@ class FleetSchedulerTest {
 
     @Test
     void backupsThatAreSlowToStartSlowTheNextOnes() {
-        scheduler.admitsBy(_ -> new StorageCapacity(100, 16), _ -> false);
+        leader.capacity = new StorageCapacity(100, 16);
+        leader.isReading = false;
         run(Duration.ofSeconds(10), false);
         now = now.plusSeconds(1);
         scheduler.round();
@@ -301,7 +303,8 @@ class FleetSchedulerTest {
     @Test
     void deadAgentsTakeNoPlaceAndASilentCatalogGetsNoBackup() {
         Set<Endpoint> silent = new HashSet<>(cluster.lookup().catalogAddresses());
-        scheduler.heeds(_ -> false, () -> silent);
+        leader.isAtWork = _ -> false;
+        leader.silentCatalogs = silent;
         run(Duration.ofMinutes(1), false);
         assertThat(begun).isEmpty();
 
@@ -420,11 +423,10 @@ class FleetSchedulerTest {
                 }
             }
         }
-        scheduler.heeds(
+        leader.isAtWork =
                 id ->
                         cluster.job(id).continues().isPresent()
-                                || !cluster.job(id).client().equals(thief),
-                Set::of);
+                                || !cluster.job(id).client().equals(thief);
 
         run(Duration.ofSeconds(30), false);
 

@@ -41,6 +41,7 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.site.NodeSiteRpcHandler;
+import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.TestCluster;
@@ -52,6 +53,7 @@ import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeSiteStatus;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
@@ -243,7 +245,12 @@ class JobRunnerTest {
         seed(raft, cluster);
         RaftClusterStateStore log =
                 new RaftClusterStateStore(
-                        raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
+                        raft,
+                        TestCluster.LOCAL_LINEAGE,
+                        guard::max,
+                        higher::add,
+                        alarms,
+                        MixedVersionGuard.NONE);
         peers =
                 own(
                         new NodeRpcClients(
@@ -251,12 +258,21 @@ class JobRunnerTest {
                                 guard::max,
                                 TestCluster::mbr,
                                 alarms,
-                                InstantSource.system()));
+                                InstantSource.system(),
+                                ClusterState::empty));
         journal = new JobProgressTracker(temp.resolve("logs"), InstantSource.system());
         JobRunner runner =
-                own(new JobRunner(log, peers, journal, alarms, lostAfter, () -> overtakenAfter));
+                own(
+                        new JobRunner(
+                                log,
+                                peers,
+                                journal,
+                                alarms,
+                                () -> true,
+                                preparation,
+                                lostAfter,
+                                () -> overtakenAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
-        runner.preparesWith(preparation);
         runner.start();
         leader = runner;
         return log;
@@ -942,7 +958,7 @@ class JobRunnerTest {
                         HostHealthReport.NONE,
                         0);
         NodeSiteRpcHandler site =
-                new NodeSiteRpcHandler(raft, guard, null, () -> status, null, log, peers);
+                new NodeSiteRpcHandler(raft, guard, null, () -> status, null, log, peers, null);
         UUID lineage = UUID.randomUUID();
         assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
                 .hasMessageContaining("not arrived yet, among them 1 of client crit")

@@ -37,9 +37,7 @@ class JobSchedulerTest {
     }
 
     private JobScheduler scheduler(TestCluster of) {
-        JobScheduler scheduler = new JobScheduler(of::state, () -> now);
-        scheduler.startsWith(fired::add);
-        return scheduler;
+        return new FakeLeader(fired::add).scheduler(of::state, () -> now);
     }
 
     /** A round every second, as the leader's loop makes them. */
@@ -132,11 +130,14 @@ class JobSchedulerTest {
 
     @Test
     void aRefusalStopsNobodyElseAndAGroupOfAnotherKindOfScheduleIsNotBackedUp() {
-        JobScheduler scheduler = scheduler(cluster);
-        scheduler.startsWith(backup -> {
-            fired.add(backup);
-            throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
-        });
+        JobScheduler scheduler =
+                new FakeLeader(
+                                backup -> {
+                                    fired.add(backup);
+                                    throw new ApiException(
+                                            ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
+                                })
+                        .scheduler(cluster::state, () -> now);
         run(scheduler, 10);
         assertThat(fired).hasSize(2);
         cluster.put(

@@ -174,9 +174,10 @@ class RpoComplianceTest {
             Random random = new Random(seed);
             TestCluster played = create();
             cluster = played;
-            JobScheduler scheduler = new JobScheduler(played::state, this::now);
+            FakeLeader leader = new FakeLeader(_ -> {});
+            JobScheduler scheduler = leader.scheduler(played::state, this::now);
             Deque<Requests.Backup> fired = new ArrayDeque<>();
-            scheduler.startsWith(fired::add);
+            leader.start = fired::add;
             Instant end = now().plus(Duration.ofDays(2));
             boolean first = true;
             while (now().isBefore(end)) {
@@ -214,10 +215,11 @@ class RpoComplianceTest {
     @Test
     void aClockThatWasAheadForOneRoundStopsNoBackups() {
         AtomicReference<Instant> clock = new AtomicReference<>(now().plus(Duration.ofDays(40)));
-        JobScheduler scheduler = new JobScheduler(cluster::state, clock::get);
+        FakeLeader leader = new FakeLeader(_ -> {});
+        JobScheduler scheduler = leader.scheduler(cluster::state, clock::get);
         scheduler.round();
         Deque<Requests.Backup> fired = new ArrayDeque<>();
-        scheduler.startsWith(fired::add);
+        leader.start = fired::add;
         cluster.pass(TARGET);
         clock.set(now());
         scheduler.round();

@@ -21,6 +21,7 @@ import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.state.Timing;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Release;
@@ -134,7 +135,8 @@ class MethodPushServiceTest implements MethodPushService.Peers {
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
                         (_, _, _) -> {},
-                        clock);
+                        clock,
+                        ClusterState::empty);
         Files.createFile(temp.resolve("mbr.json"));
         for (String name : List.of("ca", "cert", "key", "cluster-key", "cluster-pub")) {
             Files.createFile(

@@ -105,7 +105,8 @@ public final class FakeSite
                         this,
                         this,
                         this,
-                        () -> this.mbr);
+                        () -> this.mbr,
+                        () -> FakeSite.this.controller);
         controller =
                 new SiteStateMachineDriver(
                         config,

@@ -3,6 +3,7 @@ package io.holdfast.node.site;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.FakeLeader;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
@@ -81,8 +82,9 @@ class SurvivorSimulation {
         }
         Instant start = NIGHTLY.minus(Duration.ofMinutes(10));
         JobScheduler scheduler =
-                new JobScheduler(() -> cluster.state(), () -> start.plusSeconds(seconds));
-        scheduler.startsWith(this::backUp);
+                new FakeLeader(this::backUp)
+                        .scheduler(() -> cluster.state(), () -> start.plusSeconds(seconds));
+
         takeOver();
         for (; seconds < 1800; seconds += STEP_SECONDS) {
             if (seconds < 1500 && random.nextInt(8) == 0) {

@@ -49,8 +49,9 @@ class MixedVersionGuardTest {
                         TestCluster.LOCAL_LINEAGE,
                         () -> TestCluster.FIRST,
                         _ -> {},
-                        (_, _, _) -> {});
-        log.heed(mixed);
+                        (_, _, _) -> {},
+                        mixed);
+
         assertThatThrownBy(() -> log.submit(moved))
                 .hasMessageContaining(
                         "client 'crit': it needs 0.3 on every node, and node d2 runs 0.2");

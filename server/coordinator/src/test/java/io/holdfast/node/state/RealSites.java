@@ -27,6 +27,7 @@ import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.replication.raft.RaftStorageIncarnation;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
@@ -289,7 +290,14 @@ public final class RealSites implements AutoCloseable {
                                 _ -> {}));
         StateCommand.EpochChange change = cluster.state().epochs().getLast().change();
         raft.createLineage(new RaftGroupSpec(change.lineage(), List.of(raft.self(true, 1))));
-        log = new RaftClusterStateStore(raft, change.lineage(), change::epoch, _ -> {}, UNHEARD);
+        log =
+                new RaftClusterStateStore(
+                        raft,
+                        change.lineage(),
+                        change::epoch,
+                        _ -> {},
+                        UNHEARD,
+                        MixedVersionGuard.NONE);
         FakeSite.eventually("a leader", log::leads);
         FakeSite.eventually("the record", () -> isSeeded(raft, change));
         return log;
@@ -311,7 +319,8 @@ public final class RealSites implements AutoCloseable {
                         () -> log.state().epoch(),
                         TestCluster::mbr,
                         UNHEARD,
-                        InstantSource.system()));
+                        InstantSource.system(),
+                        ClusterState::empty));
     }
 
     @Override

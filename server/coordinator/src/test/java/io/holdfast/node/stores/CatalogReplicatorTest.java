@@ -17,6 +17,7 @@ import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.state.Timing;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
@@ -194,7 +195,8 @@ class CatalogReplicatorTest {
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
                         alarms,
-                        InstantSource.system()));
+                        InstantSource.system(),
+                        ClusterState::empty));
     }
 
     private CatalogReplicator pumpOfANewLeader() {
