@@ -183,6 +183,7 @@ final class CoreWiring {
 
         actions.closedState().ifPresent(log::remember);
         var pool = TlsIdentity.pool(tls);
+        parts.own(pool::shutdownNow);
         nodes = endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
     }
 

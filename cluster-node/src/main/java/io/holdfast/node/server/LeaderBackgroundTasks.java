@@ -1,5 +1,6 @@
 package io.holdfast.node.server;
 
+import io.holdfast.common.OwnedThreads;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteAckTracker;
 import io.holdfast.modeswitch.SiteEvent;
@@ -76,6 +77,7 @@ public final class LeaderBackgroundTasks
 
     private static final Duration BOOTSTRAP_PATIENCE = Duration.ofSeconds(30);
 
+    private final OwnedThreads oneOffs = new OwnedThreads();
     private final String self;
     private final Site site;
     private final RaftHost raft;
@@ -143,7 +145,7 @@ public final class LeaderBackgroundTasks
         allowed = epoch;
         if (!raft.isOpen(log.lineage())) {
             if (epoch.n() == 1 && mbr.get().nodes(site).getFirst().id().equals(self)) {
-                Thread.ofVirtual().name("bootstrap").start(() -> bootstrap(epoch));
+                oneOffs.start("bootstrap", () -> bootstrap(epoch));
             }
         } else if (raft.isLeader(log.lineage())) {
             leaderReady(log.lineage(), raft.term(log.lineage()));
@@ -215,9 +217,9 @@ public final class LeaderBackgroundTasks
 
     /** A voter of the passive site that was elected gives the lead to the active site. */
     private void handLeadershipHome(UUID lineage) {
-        Thread.ofVirtual()
-                .name("hand-home")
-                .start(() -> {
+        oneOffs.start(
+                "hand-home",
+                () -> {
                     ClusterState state = log.state();
                     Site active = state.epoch().site();
                     if (state.isSeeded() && active != site) {
@@ -521,5 +523,6 @@ public final class LeaderBackgroundTasks
     public void close() {
         closed = true;
         forbid();
+        oneOffs.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.common.OwnedThreads;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.node.state.IdleBackoff;
@@ -40,6 +41,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
     private static final Duration LEASE_ROUND = Duration.ofMillis(500);
     private static final Duration CALM = Duration.ofSeconds(30);
 
+    private final OwnedThreads threads = new OwnedThreads();
     private final RaftHost raft;
     private final RaftClusterStateStore log;
     private final Supplier<Mbr> mbr;
@@ -78,8 +80,8 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
     }
 
     public void start(IdleBackoff backoff) {
-        Thread.ofVirtual().name("group-watch").start(() -> loop(backoff, ROUND, this::round));
-        Thread.ofVirtual().name("lease").start(() -> loop(backoff, LEASE_ROUND, this::confirm));
+        threads.start("group-watch", () -> loop(backoff, ROUND, this::round));
+        threads.start("lease", () -> loop(backoff, LEASE_ROUND, this::confirm));
     }
 
     private void loop(IdleBackoff backoff, Duration pause, Runnable round) {
@@ -236,5 +238,6 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
     @Override
     public void close() {
         closed = true;
+        threads.close();
     }
 }

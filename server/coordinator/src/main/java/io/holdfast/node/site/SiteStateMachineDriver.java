@@ -2,6 +2,7 @@ package io.holdfast.node.site;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.OwnedThreads;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteEffect;
@@ -70,6 +71,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private static final long LONG_AGO = Duration.ofDays(1).toNanos();
     private static final Logger LOG = LoggerFactory.getLogger(SiteStateMachineDriver.class);
 
+    private final OwnedThreads threads = new OwnedThreads();
     private final SiteStateMachineConfig config;
     private final UUID cluster;
     private final Path roleFile;
@@ -98,7 +100,6 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private volatile String problem = "";
     private volatile boolean closed;
     private @Nullable Thread decider;
-    private @Nullable Thread watcher;
 
     public SiteStateMachineDriver(
             SiteStateMachineConfig config,
@@ -148,10 +149,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                         actions.promisedTo(),
                         System.currentTimeMillis())); // unique per start, unlike a test's clock
         decider = Thread.ofPlatform().name("site-machine").start(this::decide);
-        watcher =
-                Thread.ofVirtual()
-                        .name("peer-watch")
-                        .start(new PeerPoller(this, log, watch, services, operations));
+        threads.start("peer-watch", new PeerPoller(this, log, watch, services, operations));
     }
 
     // ---------------------------------------------------------------- what it is now
@@ -504,9 +502,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                             Set<String> lost,
                             long term,
                             long question) ->
-                    Thread.ofVirtual()
-                            .name("site-witness")
-                            .start(() -> askWitness(witness, lost, term, question));
+                    threads.start("site-witness", () -> askWitness(witness, lost, term, question));
             case SiteEffect.AnswerWitness(String _, boolean lost, long _, long question) -> {
                 CompletableFuture<Boolean> waiting = witnessed.get(question);
                 if (waiting != null) {
@@ -523,12 +519,12 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** Runs work that waits for others; its failure is told to whoever waits for the attempt. */
     private void aside(String what, Work work) {
-        Thread.ofVirtual().name("site-" + what).start(work(what, work, () -> true));
+        threads.start("site-" + what, work(what, work, () -> true));
     }
 
     /** Work of the attempt at an epoch: once that was given up or taken back, nobody asks for it. */
     private void attempt(String what, Epoch epoch, Work work) {
-        Thread.ofVirtual().name("site-" + what).start(work(what, work, () -> attempts(epoch)));
+        threads.start("site-" + what, work(what, work, () -> attempts(epoch)));
     }
 
     private interface Step {
@@ -646,9 +642,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         if (!takingBack.compareAndSet(false, true)) {
             return;
         }
-        Thread.ofVirtual()
-                .name("site-take-back")
-                .start(() -> {
+        threads.start(
+                "site-take-back",
+                () -> {
                     try {
                         operations.takeBack(epoch, parent, coordinator);
                     } catch (RuntimeException e) {
@@ -695,9 +691,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     /** Hands the lead to a site; stops when that is done, this node no longer leads, or another site is preferred. */
     private void prefer(Site site) {
         preferred = site;
-        Thread.ofVirtual()
-                .name("site-prefer")
-                .start(() ->
+        threads.start(
+                "site-prefer",
+                () ->
                         actions.preferWhile(
                                 () -> !closed && log.leads() && preferred == site,
                                 log::lineage,
@@ -733,9 +729,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         if (decider != null) {
             decider.interrupt();
         }
-        if (watcher != null) {
-            watcher.interrupt();
-        }
+        operations.close();
+        threads.close();
         // It may be saving the role, which must not outlast this.
         if (decider != null && !decider.equals(Thread.currentThread())) {
             Uninterruptibles.joinUninterruptibly(decider, CLOSE_PATIENCE);

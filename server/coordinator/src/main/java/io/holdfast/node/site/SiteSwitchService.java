@@ -239,6 +239,18 @@ public final class SiteSwitchService {
         mine.done.completeExceptionally(why);
     }
 
+    /** Releases the callers that wait for a command, when the node stops. */
+    void close() {
+        RunningSiteSwitch mine = current();
+        if (mine != null) {
+            mine.done.completeExceptionally(
+                    new ApiException(
+                            ApiException.Kind.UNKNOWN,
+                            "Node " + self + " is stopping",
+                            "See: holdfast status"));
+        }
+    }
+
     private Epoch await(RunningSiteSwitch mine, String what, Duration limit) {
         try {
             return mine.done.get(limit.toSeconds(), TimeUnit.SECONDS);

@@ -6,6 +6,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.common.OwnedThreads;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.site.PeerMonitor;
@@ -76,6 +77,7 @@ public final class StoreReplicationService implements AutoCloseable {
     /** So long after a revocation its client's flood is reckoned with. */
     private static final Duration LATELY = Duration.ofDays(30);
 
+    private final OwnedThreads threads = new OwnedThreads();
     private final Site site;
     private final Optional<ChunkStore> store;
     private final Optional<Endpoint> own;
@@ -135,7 +137,7 @@ public final class StoreReplicationService implements AutoCloseable {
 
     /** @param alongside runs before each round; it must not block */
     public void start(SiteStateMachineDriver controller, Runnable alongside) {
-        Thread.ofVirtual().name("shipping").start(() -> run(controller, alongside));
+        threads.start("shipping", () -> run(controller, alongside));
     }
 
     private void run(SiteStateMachineDriver controller, Runnable alongside) {
@@ -470,8 +472,11 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        closed = true;
-        stop();
+    public void close() {
+        synchronized (this) {
+            closed = true;
+            stop();
+        }
+        threads.close();
     }
 }

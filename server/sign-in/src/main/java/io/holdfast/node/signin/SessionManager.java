@@ -207,6 +207,7 @@ public final class SessionManager implements AutoCloseable {
     @Override
     public void close() {
         spent.close();
+        open.asMap().values().forEach(UserSession::disconnect);
         open.invalidateAll();
     }
 }

@@ -13,7 +13,7 @@ import io.holdfast.transport.tls.TlsMaterial;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The decrypted account of a signed-in user or an API token in use. Held only in memory. Thread-safe. */
 public final class UserSession {
@@ -28,7 +28,7 @@ public final class UserSession {
     private final Rights rights;
 
     /** The JDK ends it once this session is forgotten, and no call runs. */
-    private final Supplier<HttpClient> pool;
+    private @Nullable HttpClient pool;
 
     UserSession(
             SessionManager.Claim claim,
@@ -45,7 +45,6 @@ public final class UserSession {
         this.mbr = mbr;
         this.context = context;
         this.rights = CertifiedRights.orNone(tls.chain().getFirst());
-        this.pool = com.google.common.base.Suppliers.memoize(() -> TlsIdentity.pool(tls));
     }
 
     /** The account's name. */
@@ -79,7 +78,17 @@ public final class UserSession {
     }
 
     /** Asks a node with this account's certificate, and signs with its key. */
-    public RestClient client(Endpoint rest) {
-        return RestClient.of(pool.get(), new TlsIdentity(tls), rest);
+    public synchronized RestClient client(Endpoint rest) {
+        if (pool == null) {
+            pool = TlsIdentity.pool(tls);
+        }
+        return RestClient.of(pool, new TlsIdentity(tls), rest);
+    }
+
+    /** Ends the session's connections, when the node stops. */
+    synchronized void disconnect() {
+        if (pool != null) {
+            pool.shutdownNow();
+        }
     }
 }

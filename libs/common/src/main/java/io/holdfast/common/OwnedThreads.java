@@ -1,0 +1,33 @@
+package io.holdfast.common;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+
+/** The virtual threads of a component, which end when it closes. Thread-safe. */
+public final class OwnedThreads implements AutoCloseable {
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+    /** Runs the work in a new thread; does nothing once this is closed. */
+    public void start(String name, Runnable work) {
+        try {
+            threads.execute(() -> {
+                Thread.currentThread().setName(name);
+                work.run();
+            });
+        } catch (RejectedExecutionException closed) {
+            // Another thread of the component has not noticed yet.
+        }
+    }
+
+    /** Interrupts the threads, and waits briefly for their end. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
+        var _ = Uninterruptibles.awaitTerminationUninterruptibly(threads, CLOSE_TIMEOUT);
+    }
+}
