@@ -22,6 +22,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
@@ -30,11 +31,11 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -413,7 +414,7 @@ class ConsoleAccountsTest {
                 node,
                 NodeServer.start(
                         NodeConfig.load(folder.resolve("c/nodes/" + node + "/node.yml")),
-                        Timing.REAL,
+                        Timing.REAL.with(Timing.Wait.MAX_LOOP_PAUSE, Duration.ofSeconds(1)),
                         _ -> {}));
     }
 
@@ -444,18 +445,14 @@ class ConsoleAccountsTest {
         return matcher.group(1);
     }
 
-    private static void await(Callable<Boolean> condition) throws Exception {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-        while (true) {
-            try {
-                if (condition.call()) {
-                    return;
-                }
-            } catch (IOException e) {
-                // A console starts after its node.
-            }
-            assertThat(System.nanoTime()).as("the time until it holds").isLessThan(end);
-            Thread.sleep(200);
-        }
+    private static void await(Callable<Boolean> condition) {
+        // A console starts after its node.
+        Awaitility.await()
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(200))
+                .atMost(Duration.ofSeconds(90))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(condition);
     }
 }

@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -121,12 +122,8 @@ class CertificateManagerTest {
         certificates.close();
     }
 
-    private static void await(Callable<Boolean> isSo) throws Exception {
-        long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-        while (!isSo.call()) {
-            assertThat(System.nanoTime()).as("a minute has passed").isLessThan(deadline);
-            Thread.sleep(50);
-        }
+    private static void await(Callable<Boolean> isSo) {
+        Awaitility.await().pollInSameThread().atMost(Duration.ofMinutes(1)).until(isSo);
     }
 
     private static int freePort() throws IOException {

@@ -37,7 +37,7 @@ public final class BackupResumer {
     /** Opens those that are due, and follows whatever was opened without this node knowing it. */
     public void round() {
         jobs.followAll();
-        jobs.endOverdue();
+        jobs.endOverdue(System.nanoTime());
         ClusterState state = log.state();
         StateQueries lookup = StateQueries.in(state);
         for (JobRecord job : JobDrainPlanner.due(state)) {

@@ -277,13 +277,13 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** Ends the jobs whose agents have used up their time, or are revoked. Called repeatedly. */
-    void endOverdue() {
+    void endOverdue(long nowNanos) {
         peers.cutRevoked(); // their jobs dial again, and refuse who answers
         slots.refresh();
 
         for (Map.Entry<UUID, Follower> entry : running.entrySet()) {
             Follower follower = entry.getValue();
-            Optional<AgentTimeouts.Verdict> verdict = follower.patience.verdict(System.nanoTime());
+            Optional<AgentTimeouts.Verdict> verdict = follower.patience.verdict(nowNanos);
             Optional<JobRecord> job =
                     log.state().job(entry.getKey()).filter(j -> j.state() == JobState.OPEN);
             if (verdict.isEmpty() || job.isEmpty() || !follower.ends.compareAndSet(false, true)) {

@@ -43,9 +43,9 @@ import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.site.NodeSiteRpcHandler;
 import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.Polling;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
@@ -129,7 +129,7 @@ class JobRunnerTest {
     private RaftHost raft;
     private NodeRpcClients peers;
     private Duration lostAfter = JobFinalizer.LOST_AFTER;
-    private volatile Duration overtakenAfter = Duration.ofMinutes(1);
+    private volatile Duration agentLostAfter = Duration.ofMinutes(1);
 
     /** Empty events that an agent tells before each outcome. */
     private int chatter;
@@ -271,7 +271,7 @@ class JobRunnerTest {
                                 () -> true,
                                 preparation,
                                 lostAfter,
-                                () -> overtakenAfter));
+                                () -> agentLostAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
         runner.start();
         leader = runner;
@@ -305,19 +305,7 @@ class JobRunnerTest {
         StateCommand.EpochChange first =
                 StateCommand.EpochChange.first(
                         TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
-        for (int i = 0; ; i++) {
-            try {
-                raft.seed(TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
-                return;
-            } catch (CommandRefusedException planted) {
-                return;
-            } catch (IOException electing) {
-                if (i > 2_000) {
-                    throw electing;
-                }
-                Thread.sleep(10);
-            }
-        }
+        Polling.seed(raft, TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
     }
 
     private static JobRecord ended(RaftClusterStateStore log) throws InterruptedException {
@@ -756,12 +744,12 @@ class JobRunnerTest {
                         });
         begun.await();
         assertThatThrownBy(() -> leader.checkpoint(job(log))).isInstanceOf(RemoteException.class);
-        leader.endOverdue();
+        leader.endOverdue(System.nanoTime());
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
         eventually(
                 "the job ends without its agent",
                 () -> {
-                    leader.endOverdue();
+                    leader.endOverdue(System.nanoTime() + AgentTimeouts.STOP.toNanos());
                     return job(log).state() != JobState.OPEN;
                 });
         assertThat(job(log).state()).isEqualTo(JobState.CHECKPOINTED);
@@ -874,7 +862,7 @@ class JobRunnerTest {
         eventually("it is asked again", () -> ordered.get() >= 3);
         assertThat(higher).isEmpty();
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
-        overtakenAfter = Duration.ZERO;
+        agentLostAfter = Duration.ZERO;
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertAlarm("client crit", SecurityAlarmSink.FOREIGN_EPOCH);
     }
@@ -893,7 +881,7 @@ class JobRunnerTest {
         TlsMaterial crit = crit();
         RaftClusterStateStore log = backup(crit, order -> completed(store(crit, order)));
         pushes.await();
-        overtakenAfter = Duration.ZERO;
+        agentLostAfter = Duration.ZERO;
 
         assertThatThrownBy(() -> leader.cancel(job(log)))
                 .isInstanceOfSatisfying(
@@ -997,7 +985,7 @@ class JobRunnerTest {
                                         List.of("agent/" + TestCluster.CRIT),
                                         InstantSource.system())
                                 .text()));
-        leader.endOverdue();
+        leader.endOverdue(System.nanoTime());
         eventually("the agent is cut", () -> cut.getCount() == 0);
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(job(log).message()).contains("revoked");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.node.state.Polling;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.storage.client.StoreStatus;
 import java.util.ArrayList;
@@ -82,10 +83,11 @@ class JobSlotsTest {
         Job third = backup(ONE);
         assertThat(third.next()).isEqualTo("stream");
         capacity = new StorageCapacity(3, 1);
-        while (third.said.isEmpty()) {
-            slots.refresh();
-            Thread.sleep(1);
-        }
+        Polling.await()
+                .until(() -> {
+                    slots.refresh();
+                    return !third.said.isEmpty();
+                });
         assertThat(third.next()).isEqualTo(RUNS);
 
         capacity = new StorageCapacity(2, 1);

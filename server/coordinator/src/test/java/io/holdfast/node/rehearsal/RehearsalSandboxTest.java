@@ -30,8 +30,8 @@ import io.holdfast.node.api.RehearsalText;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.state.Polling;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
@@ -132,19 +132,7 @@ class RehearsalSandboxTest {
         StateCommand.EpochChange first =
                 StateCommand.EpochChange.first(
                         TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
-        for (int i = 0; ; i++) {
-            try {
-                raft.seed(TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
-                return;
-            } catch (CommandRefusedException planted) {
-                return;
-            } catch (IOException electing) {
-                if (i > 2_000) {
-                    throw electing;
-                }
-                Thread.sleep(10);
-            }
-        }
+        Polling.seed(raft, TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
     }
 
     private RehearsalSandbox open() throws IOException {

@@ -9,6 +9,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.Polling;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.state.Timing;
 import io.holdfast.replication.raft.CommittedWrite;
@@ -175,14 +176,8 @@ public final class FakeSite
         seen.remove(node);
     }
 
-    public static void eventually(String what, BooleanSupplier done) throws InterruptedException {
-        for (int i = 0; i < 6_000; i++) {
-            if (done.getAsBoolean()) {
-                return;
-            }
-            Thread.sleep(5);
-        }
-        throw new AssertionError("not within 30 s: " + what);
+    public static void eventually(String what, BooleanSupplier done) {
+        Polling.await().alias(what).until(done::getAsBoolean);
     }
 
     void awaitRole(SiteRole role) throws InterruptedException {

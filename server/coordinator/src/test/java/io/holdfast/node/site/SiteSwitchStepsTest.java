@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.state.Polling;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.PromotionEligibilityTracker;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
@@ -121,19 +121,7 @@ class SiteSwitchStepsTest {
     private void seed(UUID lineage, ClusterState state, StateCommand.EpochChange change)
             throws Exception {
         raft.createLineage(new RaftGroupSpec(lineage, List.of(raft.self(true, 1))));
-        for (int i = 0; ; i++) {
-            try {
-                raft.seed(lineage, SeedSnapshot.of(state, change));
-                return;
-            } catch (CommandRefusedException planted) {
-                return;
-            } catch (IOException electing) {
-                if (i > 2_000) {
-                    throw electing;
-                }
-                Thread.sleep(10);
-            }
-        }
+        Polling.seed(raft, lineage, SeedSnapshot.of(state, change));
     }
 
     private void seedFirst() throws Exception {

@@ -49,9 +49,7 @@ class IdleBackoffTest {
                     return backoff.isCalm();
                 });
         Thread thread = Thread.ofPlatform().daemon().start(loop);
-        while (thread.getState() != Thread.State.TIMED_WAITING) {
-            Thread.sleep(1);
-        }
+        Polling.await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
         return loop;
     }
 }

@@ -181,11 +181,8 @@ class MasterBackupRecordFileTest {
                 file, identity, TestCluster.CLUSTER, Duration.ofMillis(5));
     }
 
-    private static void awaitWritten(MasterBackupRecordFile mbr) throws InterruptedException {
-        for (int i = 0; i < 20_000 && !mbr.isWritten(); i++) {
-            Thread.sleep(1);
-        }
-        assertThat(mbr.isWritten()).isTrue();
+    private static void awaitWritten(MasterBackupRecordFile mbr) {
+        Polling.await().until(mbr::isWritten);
     }
 
     @Test

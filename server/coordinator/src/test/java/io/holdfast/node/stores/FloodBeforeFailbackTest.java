@@ -16,6 +16,7 @@ import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.Polling;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
@@ -259,10 +260,11 @@ class FloodBeforeFailbackTest {
                         });
     }
 
-    private static void within(int seconds, Callable<Boolean> what) throws Exception {
-        for (int i = 0; i < seconds * 20 && !what.call(); i++) {
-            Thread.sleep(50);
-        }
+    private static void await(Callable<Boolean> what) {
+        Polling.await()
+                .pollInterval(Duration.ofMillis(50))
+                .atMost(Duration.ofMinutes(3))
+                .until(what);
     }
 
     private Optional<String> failbackLacks(ChunkStore home) throws Exception {
@@ -288,7 +290,7 @@ class FloodBeforeFailbackTest {
         scrub(home, HOME, Site.LOCAL);
         FrameShipper shipper = shipTo(home, HOME, Site.LOCAL);
 
-        within(40, () -> failbackLacks(home).isEmpty());
+        await(() -> failbackLacks(home).isEmpty());
         assertThat(failbackLacks(home))
                 .as("%s; free %d", shipper.status().lastError(), home.usage().freeBytes())
                 .isEmpty();
@@ -305,7 +307,7 @@ class FloodBeforeFailbackTest {
         StoreScrubber scrub = scrub(dr, atDr, Site.DR);
         FrameShipper shipper = shipTo(dr, atDr, Site.DR);
 
-        within(40, () -> dr.holds(rows.getLast().header()));
+        await(() -> dr.holds(rows.getLast().header()));
         assertThat(dr.holds(rows.getLast().header()))
                 .as(
                         "%s; %s; free %d",
@@ -324,7 +326,7 @@ class FloodBeforeFailbackTest {
         MemoryChunkStore dr = new MemoryChunkStore(UUID.randomUUID());
         shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
 
-        within(40, () -> dr.inventory().size() == other.inventory().size());
+        await(() -> dr.inventory().size() == other.inventory().size());
         assertThat(dr.inventory()).hasSameSizeAs(other.inventory());
         assertThat(dr.inventory().subList(0, 7))
                 .extracting(ChunkStore.TailEntry::id)
@@ -340,11 +342,9 @@ class FloodBeforeFailbackTest {
         FrameShipper shipper =
                 shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
 
-        within(
-                40,
-                () ->
-                        shipper.status().lastError().contains("No space left")
-                                && dr.holds(rows.getLast().header()));
+        await(() ->
+                shipper.status().lastError().contains("No space left")
+                        && dr.holds(rows.getLast().header()));
         assertThat(dr.holds(rows.getLast().header())).isTrue();
         assertThat(shipper.status().lastError()).contains("No space left");
     }
@@ -355,7 +355,7 @@ class FloodBeforeFailbackTest {
         CollectableStore dr = small();
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, dr));
         StoreScrubber scrub = scrub(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
-        within(60, () -> scrub.report().through().isAfter(Instant.EPOCH));
+        await(() -> scrub.report().through().isAfter(Instant.EPOCH));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
         cluster.apply(
                 new StateCommand.HoldAdd(
@@ -364,12 +364,12 @@ class FloodBeforeFailbackTest {
                         Optional.of(TestCluster.CRIT),
                         "ada",
                         "a case"));
-        within(60, () -> scrub.report().noRoom().isPresent());
+        await(() -> scrub.report().noRoom().isPresent());
         assertThat(scrub.report().isHurt()).isTrue();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
 
-        within(60, () -> !scrub.report().isHurt());
+        await(() -> !scrub.report().isHurt());
         assertThat(scrub.report().isHurt()).isFalse();
         assertThat(StoreRepairService.notes(scrub))
                 .singleElement()
@@ -383,22 +383,20 @@ class FloodBeforeFailbackTest {
         CollectableStore home = small();
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, home));
         StoreScrubber scrub = scrub(home, HOME, Site.LOCAL);
-        within(60, () -> scrub.report().through().isAfter(Instant.EPOCH));
+        await(() -> scrub.report().through().isAfter(Instant.EPOCH));
         cluster.apply(new StateCommand.StorageFailover(HOME, Site.DR, List.of(), "ada", "away"));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
 
         cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 5, other));
 
-        within(
-                60,
-                () -> scrub.report().noRoom().isPresent() && home.holds(rows.getLast().header()));
+        await(() -> scrub.report().noRoom().isPresent() && home.holds(rows.getLast().header()));
         assertThat(home.usage().freeBytes()).isGreaterThan(home.usage().reservedBytes());
         assertThat(StoreRepairService.sentences(scrub.report()))
                 .singleElement()
                 .asString()
                 .contains("no space", "of client crit");
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        within(60, () -> !scrub.report().isHurt());
+        await(() -> !scrub.report().isHurt());
         assertThat(failbackLacks(home)).isEmpty();
         assertThat(scrub.report().isHurt()).isFalse();
     }

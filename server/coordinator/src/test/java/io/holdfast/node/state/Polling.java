@@ -1,0 +1,36 @@
+package io.holdfast.node.state;
+
+import io.holdfast.replication.raft.CommandRefusedException;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.state.SeedSnapshot;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.UUID;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+
+/** Waits for conditions that are cheap to check. */
+public final class Polling {
+    private Polling() {}
+
+    public static ConditionFactory await() {
+        return Awaitility.await()
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .atMost(Duration.ofMinutes(1));
+    }
+
+    /** Seeds a lineage as soon as it has a leader. */
+    public static void seed(RaftHost raft, UUID lineage, SeedSnapshot seed) {
+        await().ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> {
+                    try {
+                        raft.seed(lineage, seed);
+                    } catch (CommandRefusedException seeded) {
+                        // By an earlier attempt, whose answer was lost.
+                    }
+                });
+    }
+}
