@@ -6,6 +6,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.common.OwnedThreads;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.site.PeerMonitor;
@@ -76,6 +77,7 @@ public final class StoreReplicationService implements AutoCloseable {
     /** So long after a revocation its client's flood is reckoned with. */
     private static final Duration LATELY = Duration.ofDays(30);
 
+    private final OwnedThreads threads = new OwnedThreads();
     private final Site site;
     private final Optional<ChunkStore> store;
     private final Optional<Endpoint> own;
@@ -88,15 +90,13 @@ public final class StoreReplicationService implements AutoCloseable {
     private final Path folder;
     private final ShipOptions options;
     private final InstantSource clock;
-    private volatile Supplier<List<String>> damage = List::of;
-    private volatile Supplier<List<String>> notes = List::of;
     private volatile @Nullable FrameShipper shipper;
     private volatile @Nullable Target peer;
     private volatile FrameRepairer.@Nullable RemoteStore source;
-    private volatile Runnable alongside = () -> {};
     private volatile Mapped mapped = new Mapped(ClusterState.empty(), null, Optional.empty());
     private volatile boolean closed;
     private final List<ManagedChannel> channels = new ArrayList<>();
+    private final Supplier<ShipReport> damage;
 
     /**
      * @param own where this node's storage listens; empty when it has none
@@ -118,7 +118,8 @@ public final class StoreReplicationService implements AutoCloseable {
             SecurityAlarmSink alarms,
             Path folder,
             Duration grace,
-            InstantSource clock) {
+            InstantSource clock,
+            Supplier<ShipReport> damage) {
         this.site = site;
         this.store = store;
         this.own = own;
@@ -131,20 +132,15 @@ public final class StoreReplicationService implements AutoCloseable {
         this.folder = folder;
         this.options = ShipOptions.DEFAULT.sessionsWithin(grace.dividedBy(4));
         this.clock = clock;
+        this.damage = damage;
     }
 
-    public void start(SiteStateMachineDriver controller) {
-        if (store.isPresent()) {
-            Thread.ofVirtual().name("shipping").start(() -> run(controller));
-        }
+    /** @param alongside runs before each round; it must not block */
+    public void start(SiteStateMachineDriver controller, Runnable alongside) {
+        threads.start("shipping", () -> run(controller, alongside));
     }
 
-    /** Says what else looks at the cluster state each time that this does; it must not block. */
-    public void alongside(Runnable look) {
-        alongside = look;
-    }
-
-    private void run(SiteStateMachineDriver controller) {
+    private void run(SiteStateMachineDriver controller, Runnable alongside) {
         while (!closed) {
             try {
                 alongside.run();
@@ -386,8 +382,7 @@ public final class StoreReplicationService implements AutoCloseable {
     public ShipReport report() {
         FrameShipper now = shipper;
         ShipReport shipped = now == null ? ShipReport.NONE : now.report();
-        return shipped.plus(new ShipReport(ShipStatus.CatchUp.NONE, damage.get(), notes.get()))
-                .with(flow());
+        return shipped.plus(damage.get()).with(flow());
     }
 
     private Optional<ShipFlow> flow() {
@@ -450,12 +445,6 @@ public final class StoreReplicationService implements AutoCloseable {
                 .anyMatch(where -> !at(where, watch).damage().isEmpty());
     }
 
-    /** Tells others with each {@link #report} what is damaged here, and what else they should know, a sentence each. */
-    void tells(Supplier<List<String>> sentences, Supplier<List<String>> harmless) {
-        notes = harmless;
-        damage = sentences;
-    }
-
     /** The other site's store, wherever it is when it is asked. */
     public FrameRepairer.RemoteStore other() {
         return new FrameRepairer.RemoteStore() {
@@ -483,8 +472,11 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        closed = true;
-        stop();
+    public void close() {
+        synchronized (this) {
+            closed = true;
+            stop();
+        }
+        threads.close();
     }
 }

@@ -41,10 +41,11 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.site.NodeSiteRpcHandler;
+import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.Polling;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
@@ -52,6 +53,7 @@ import io.holdfast.replication.raft.RaftStorageIncarnation;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeSiteStatus;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
@@ -127,7 +129,7 @@ class JobRunnerTest {
     private RaftHost raft;
     private NodeRpcClients peers;
     private Duration lostAfter = JobFinalizer.LOST_AFTER;
-    private volatile Duration overtakenAfter = Duration.ofMinutes(1);
+    private volatile Duration agentLostAfter = Duration.ofMinutes(1);
 
     /** Empty events that an agent tells before each outcome. */
     private int chatter;
@@ -243,7 +245,12 @@ class JobRunnerTest {
         seed(raft, cluster);
         RaftClusterStateStore log =
                 new RaftClusterStateStore(
-                        raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
+                        raft,
+                        TestCluster.LOCAL_LINEAGE,
+                        guard::max,
+                        higher::add,
+                        alarms,
+                        MixedVersionGuard.NONE);
         peers =
                 own(
                         new NodeRpcClients(
@@ -251,12 +258,21 @@ class JobRunnerTest {
                                 guard::max,
                                 TestCluster::mbr,
                                 alarms,
-                                InstantSource.system()));
+                                InstantSource.system(),
+                                ClusterState::empty));
         journal = new JobProgressTracker(temp.resolve("logs"), InstantSource.system());
         JobRunner runner =
-                own(new JobRunner(log, peers, journal, alarms, lostAfter, () -> overtakenAfter));
+                own(
+                        new JobRunner(
+                                log,
+                                peers,
+                                journal,
+                                alarms,
+                                () -> true,
+                                preparation,
+                                lostAfter,
+                                () -> agentLostAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
-        runner.preparesWith(preparation);
         runner.start();
         leader = runner;
         return log;
@@ -289,19 +305,7 @@ class JobRunnerTest {
         StateCommand.EpochChange first =
                 StateCommand.EpochChange.first(
                         TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
-        for (int i = 0; ; i++) {
-            try {
-                raft.seed(TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
-                return;
-            } catch (CommandRefusedException planted) {
-                return;
-            } catch (IOException electing) {
-                if (i > 2_000) {
-                    throw electing;
-                }
-                Thread.sleep(10);
-            }
-        }
+        Polling.seed(raft, TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
     }
 
     private static JobRecord ended(RaftClusterStateStore log) throws InterruptedException {
@@ -740,12 +744,12 @@ class JobRunnerTest {
                         });
         begun.await();
         assertThatThrownBy(() -> leader.checkpoint(job(log))).isInstanceOf(RemoteException.class);
-        leader.endOverdue();
+        leader.endOverdue(System.nanoTime());
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
         eventually(
                 "the job ends without its agent",
                 () -> {
-                    leader.endOverdue();
+                    leader.endOverdue(System.nanoTime() + AgentTimeouts.STOP.toNanos());
                     return job(log).state() != JobState.OPEN;
                 });
         assertThat(job(log).state()).isEqualTo(JobState.CHECKPOINTED);
@@ -858,7 +862,7 @@ class JobRunnerTest {
         eventually("it is asked again", () -> ordered.get() >= 3);
         assertThat(higher).isEmpty();
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
-        overtakenAfter = Duration.ZERO;
+        agentLostAfter = Duration.ZERO;
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertAlarm("client crit", SecurityAlarmSink.FOREIGN_EPOCH);
     }
@@ -877,7 +881,7 @@ class JobRunnerTest {
         TlsMaterial crit = crit();
         RaftClusterStateStore log = backup(crit, order -> completed(store(crit, order)));
         pushes.await();
-        overtakenAfter = Duration.ZERO;
+        agentLostAfter = Duration.ZERO;
 
         assertThatThrownBy(() -> leader.cancel(job(log)))
                 .isInstanceOfSatisfying(
@@ -942,7 +946,7 @@ class JobRunnerTest {
                         HostHealthReport.NONE,
                         0);
         NodeSiteRpcHandler site =
-                new NodeSiteRpcHandler(raft, guard, null, () -> status, null, log, peers);
+                new NodeSiteRpcHandler(raft, guard, null, () -> status, null, log, peers, null);
         UUID lineage = UUID.randomUUID();
         assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
                 .hasMessageContaining("not arrived yet, among them 1 of client crit")
@@ -981,7 +985,7 @@ class JobRunnerTest {
                                         List.of("agent/" + TestCluster.CRIT),
                                         InstantSource.system())
                                 .text()));
-        leader.endOverdue();
+        leader.endOverdue(System.nanoTime());
         eventually("the agent is cut", () -> cut.getCount() == 0);
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(job(log).message()).contains("revoked");
