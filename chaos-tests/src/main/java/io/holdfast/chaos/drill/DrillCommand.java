@@ -45,7 +45,8 @@ final class DrillCommand implements Callable<Integer> {
             index = "0",
             arity = "0..1",
             paramLabel = "DIR",
-            description = "Folder to protect; default: the checkout that this command is run from.")
+            description =
+                    "Folder to protect; default: the checkout that this command is run from, without .git and build output.")
     @Nullable Path directory;
 
     @Option(
@@ -116,14 +117,14 @@ final class DrillCommand implements Callable<Integer> {
         PrintWriter out = command.commandLine().getOut();
         PrintWriter err = command.commandLine().getErr();
         DrillTopology topology;
-        Path source;
+        Path folder;
         try {
             topology = DrillTopology.of(profile).withStorages(storages);
             if (storages > 1 && isS3(localStorage)) {
                 throw new IllegalArgumentException(
                         "A pool keeps nothing in a bucket: omit --storages or --local-storage.");
             }
-            source = source(directory, home());
+            folder = source(directory, home());
             if (!inBucket(topology).isEmpty() && Files.notExists(DrillS3Server.server(home()))) {
                 throw new IllegalArgumentException(
                         "There is no S3 server at "
@@ -133,14 +134,16 @@ final class DrillCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             return notBegun(ExitCode.USAGE, String.valueOf(e.getMessage()), out, err);
         }
+        DrillSource source;
         DrillWorkspace.Size size;
         DrillWorkspace workspace;
         ClusterProcesses processes;
         try {
             topology.requireFreeAddresses();
-            source = source.toRealPath();
+            folder = folder.toRealPath();
+            source = directory == null ? DrillSource.checkout(folder) : DrillSource.whole(folder);
             size = DrillWorkspace.measure(source);
-            workspace = DrillWorkspace.create(source, size, keep);
+            workspace = DrillWorkspace.create(folder, size, keep);
             processes = processes(workspace, json ? err : out);
         } catch (DrillFailed | IOException | RuntimeException e) {
             return notBegun(ExitCode.FAILED, words(e), out, err);
@@ -218,7 +221,7 @@ final class DrillCommand implements Callable<Integer> {
     }
 
     private int run(
-            Path source,
+            DrillSource source,
             DrillWorkspace.Size size,
             DrillTopology topology,
             DrillWorkspace workspace,
@@ -233,7 +236,10 @@ final class DrillCommand implements Callable<Integer> {
         List<String> portal = List.of();
         try {
             begin(source, size, topology, workspace, screen);
-            if (AotTraining.prepare(workspace.resolve("training"), processes, screen::plain)) {
+            // Training takes longer than it saves in one drill, and a first try names no folder.
+            if (directory != null
+                    && AotTraining.prepare(
+                            workspace.resolve("training"), processes, screen::plain)) {
                 // The caches lie in the checkout, which may be what is protected.
                 DrillWorkspace.Size now = DrillWorkspace.measure(source);
                 workspace.requireSpace(now);
@@ -302,7 +308,7 @@ final class DrillCommand implements Callable<Integer> {
     }
 
     private void begin(
-            Path source,
+            DrillSource source,
             DrillWorkspace.Size size,
             DrillTopology topology,
             DrillWorkspace workspace,

@@ -49,13 +49,21 @@ final class DrillWorkspace {
     /** Size of a tree. */
     record Size(long files, long bytes, List<Path> unreadable) {}
 
-    /** What is in {@code folder}. Reads names and sizes only. */
-    static Size measure(Path folder) throws IOException {
+    /** What is in {@code source}. Reads names and sizes only. */
+    static Size measure(DrillSource source) throws IOException {
         long[] sums = new long[2];
         List<Path> unreadable = new ArrayList<>();
         Files.walkFileTree(
-                folder,
+                source.folder(),
                 new SimpleFileVisitor<>() {
+                    @Override
+                    public FileVisitResult preVisitDirectory(
+                            Path folder, BasicFileAttributes attributes) {
+                        return source.skipped().contains(folder)
+                                ? FileVisitResult.SKIP_SUBTREE
+                                : FileVisitResult.CONTINUE;
+                    }
+
                     @Override
                     public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                         if (attributes.isRegularFile()) {
@@ -138,10 +146,19 @@ final class DrillWorkspace {
      *
      * @return lines about what could not be copied
      */
-    List<String> copy(Path from, Path to) throws IOException, InterruptedException {
+    List<String> copy(DrillSource from, Path to) throws IOException, InterruptedException {
         Files.createDirectories(to);
+        List<String> command =
+                new ArrayList<>(List.of("cp", "-a", "--reflink=auto", "-t", to + "/"));
+        if (from.skipped().isEmpty()) {
+            command.add(from.folder() + "/.");
+        } else {
+            command.addAll(List.of("--parents", "--"));
+            from.parts().forEach(part -> command.add(from.folder().relativize(part).toString()));
+        }
         Process cp =
-                new ProcessBuilder("cp", "-a", "--reflink=auto", from + "/.", to + "/")
+                new ProcessBuilder(command)
+                        .directory(from.folder().toFile())
                         .redirectErrorStream(true)
                         .redirectInput(new File("/dev/null"))
                         .start();

@@ -54,7 +54,7 @@ final class SiteLossDrill {
     private static final int UNFINISHED_ATTEMPTS = 3;
     private static final Set<String> FENCED_ROLES = Set.of("FENCED", "RECONCILING", "STANDBY");
 
-    private final Path source;
+    private final DrillSource source;
     private final DrillTopology topology;
     private final DrillWorkspace workspace;
     private final ClusterProcesses processes;
@@ -84,7 +84,7 @@ final class SiteLossDrill {
     private long killedNanos;
 
     SiteLossDrill(
-            Path source,
+            DrillSource source,
             DrillTopology topology,
             DrillWorkspace workspace,
             ClusterProcesses processes,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -13,16 +14,46 @@ class DrillWorkspaceTest {
     @TempDir Path folder;
 
     @Test
+    void aCheckoutIsCopiedWithoutHistoryAndBuildOutput() throws Exception {
+        List<String> sources =
+                List.of(
+                        "pom.xml",
+                        "-n",
+                        "libs/a b/pom.xml",
+                        "libs/a b/src/target/A.java",
+                        "docs/target/page");
+        List<String> others = List.of(".git/HEAD", "target/log", "libs/a b/target/a.jar");
+        for (String name : Stream.concat(sources.stream(), others.stream()).toList()) {
+            Files.createDirectories(folder.resolve(name).getParent());
+            Files.writeString(folder.resolve(name), name);
+        }
+        DrillSource source = DrillSource.checkout(folder);
+        DrillWorkspace.Size size = DrillWorkspace.measure(source);
+        assertThat(size.files()).isEqualTo(sources.size());
+        assertThat(DrillWorkspace.measure(DrillSource.whole(folder)).files()).isEqualTo(8);
+
+        DrillWorkspace workspace = DrillWorkspace.create(folder, size, false);
+        try {
+            Path copy = workspace.resolve("copy");
+            assertThat(workspace.copy(source, copy)).isEmpty();
+            sources.forEach(name -> assertThat(copy.resolve(name)).hasContent(name));
+            others.forEach(name -> assertThat(copy.resolve(name).getParent()).doesNotExist());
+        } finally {
+            workspace.delete();
+        }
+    }
+
+    @Test
     void aWorkspaceCopiesHidesAndGoes() throws Exception {
         Path source = Files.createDirectories(folder.resolve("source"));
         Files.writeString(source.resolve("file"), "text");
-        DrillWorkspace.Size size = DrillWorkspace.measure(source);
+        DrillWorkspace.Size size = DrillWorkspace.measure(DrillSource.whole(source));
         assertThat(size.files()).isEqualTo(1);
         assertThat(size.bytes()).isEqualTo(4);
         DrillWorkspace workspace = DrillWorkspace.create(source, size, false);
         try {
             Path copy = workspace.resolve("systems/crit/data");
-            assertThat(workspace.copy(source, copy)).isEmpty();
+            assertThat(workspace.copy(DrillSource.whole(source), copy)).isEmpty();
             assertThat(copy.resolve("file")).hasContent("text");
             assertThat(FirstByteProbe.below(copy)).isTrue();
             workspace.hide(copy, "crit");
@@ -98,6 +129,7 @@ class DrillWorkspaceTest {
 
     private DrillWorkspace workspace(boolean keep) throws Exception {
         Path source = Files.createDirectories(folder.resolve("source"));
-        return DrillWorkspace.create(source, DrillWorkspace.measure(source), keep);
+        return DrillWorkspace.create(
+                source, DrillWorkspace.measure(DrillSource.whole(source)), keep);
     }
 }
