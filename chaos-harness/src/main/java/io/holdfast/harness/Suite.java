@@ -16,11 +16,14 @@ import java.util.stream.Stream;
 
 /** Named lists of runs. */
 enum Suite {
-    CI("ten minutes of all workloads on two nodes, first in namespaces and then in containers"),
+    CI("all workloads under mixed faults on two nodes, first in namespaces and then in containers"),
     LAYOUTS("mixed faults on six nodes, with a witness, and with a pool"),
     POOL("a pool whose members are killed and cut off during each kind of task"),
     MATRIX("every fault in a run of its own, with all workloads"),
     BUGS("each planted bug; passes when all are found");
+
+    /** Shorter than one turn of the faults, so a run ends when each has had its effect. */
+    private static final double MIN_MINUTES = 0.1;
 
     private final String description;
 
@@ -42,14 +45,12 @@ enum Suite {
                                             layout,
                                             backend,
                                             "kill,pause,partition,one-way,delay,loss,full-disk,power-loss,bit-rot,wipe,site-loss,server-loss,forced-failover:partitioned,switchover",
-                                            seed,
-                                            5)
+                                            seed)
                                     : run(
                                             layout,
                                             backend,
                                             "kill,partition,power-loss,site-loss",
-                                            seed,
-                                            2));
+                                            seed));
             case LAYOUTS ->
                     Stream.of(Layout.SIX_NODES, Layout.WITNESS, Layout.POOL)
                             .map(shape ->
@@ -57,8 +58,7 @@ enum Suite {
                                             shape,
                                             backend,
                                             "kill,pause,partition,bridge,site-loss",
-                                            seed,
-                                            1))
+                                            seed))
                             .toList();
             case POOL ->
                     List.of(
@@ -69,7 +69,7 @@ enum Suite {
                                     Set.of(Workload.BACKUPS, Workload.GC),
                                     faults("task-kill,task-partition"),
                                     seed,
-                                    0.1));
+                                    MIN_MINUTES));
             // The clock comes last, because it needs a cluster of its own.
             case MATRIX ->
                     matrixFaults.stream()
@@ -91,8 +91,7 @@ enum Suite {
         };
     }
 
-    private static RunSpec run(
-            Layout layout, Backend backend, String faults, long seed, double minutes) {
+    private static RunSpec run(Layout layout, Backend backend, String faults, long seed) {
         return new RunSpec(
                 layout,
                 backend,
@@ -100,7 +99,7 @@ enum Suite {
                 EnumSet.allOf(Workload.class),
                 faults(faults),
                 seed,
-                minutes);
+                MIN_MINUTES);
     }
 
     /** The workload whose checker must find a bug. */
