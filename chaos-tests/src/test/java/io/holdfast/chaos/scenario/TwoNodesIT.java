@@ -67,15 +67,11 @@ class TwoNodesIT {
 
     private ScenarioCluster fixture;
 
-    ScenarioCluster.Machines machines() {
-        return ScenarioCluster::namespaces;
-    }
-
     @BeforeAll
     void aCluster() throws Exception {
         fixture =
                 ScenarioCluster.start(
-                        machines(), "p2-small", backend -> backend.limitDisk("d1", DR_DISK_BYTES));
+                        "p2-small", backend -> backend.limitDisk("d1", DR_DISK_BYTES));
     }
 
     @AfterAll
