@@ -100,6 +100,8 @@
     <surefire.extraArgs/>
     <!-- JUnit's timeouts only interrupt. A JVM of tests that runs for this long is killed, with a thread dump; 0 for never. -->
     <fork.seconds>600</fork.seconds>
+    <!-- One JVM for each integration test, so that the time limit is one class's. ops/nightly shares one in each check. -->
+    <failsafe.reuseForks>false</failsafe.reuseForks>
     <!-- ops/nightly gives each check a folder of its own. -->
     <surefire.reports>${project.build.directory}/surefire-reports</surefire.reports>
     <failsafe.reports>${project.build.directory}/failsafe-reports</failsafe.reports>
@@ -249,7 +251,6 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-params</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-engine</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
@@ -349,8 +350,7 @@
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <reportsDirectory>${failsafe.reports}</reportsDirectory>
             <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>
-            <!-- One JVM for each class, so that the time limit is one class's. -->
-            <reuseForks>false</reuseForks>
+            <reuseForks>${failsafe.reuseForks}</reuseForks>
             <summaryFile>${failsafe.reports}/failsafe-summary.xml</summaryFile>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -452,15 +452,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <execution>
-            <!-- For scripts that run tests without Maven. Lacks the module's own classes. -->
-            <id>test-classpath</id>
-            <phase>package</phase>
-            <goals><goal>build-classpath</goal></goals>
-            <configuration>
-              <outputFile>${project.build.directory}/test-classpath</outputFile>
-            </configuration>
-          </execution>
           <execution>
             <!-- Fails 'verify' when a module uses a library that its POM does not declare. -->
             <id>declared</id>

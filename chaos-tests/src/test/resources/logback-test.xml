@@ -6,5 +6,7 @@
   </appender>
   <!-- Servers and agents that a test starts set it to INFO. -->
   <logger name="io.holdfast" level="${holdfast.log:-WARN}"/>
+  <!-- It warns of every heartbeat to a node that a test has stopped. -->
+  <logger name="org.apache.ratis.grpc.server.GrpcLogAppender" level="ERROR"/>
   <root level="warn"><appender-ref ref="errors"/></root>
 </configuration>

@@ -58,27 +58,35 @@ public final class ClusterProcesses implements AutoCloseable {
      *
      * @throws IOException also when this JVM is ending: nobody would be left to end the process
      */
-    public synchronized Running start(String name, List<String> command, Path folder)
-            throws IOException {
+    public Running start(String name, List<String> command, Path folder) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.directory(folder.toFile());
+        builder.redirectErrorStream(true);
+        builder.redirectInput(new File("/dev/null"));
+        // A locale that knows every file name, whatever the user's is.
+        builder.environment().putIfAbsent("LC_ALL", "C.UTF-8");
+        return start(name, log -> builder.redirectOutput(log.toFile()).start());
+    }
+
+    /** Starts a process that writes to the given log file. */
+    public interface Starter {
+        Process start(Path log) throws IOException;
+    }
+
+    /** Starts a process that has no command line. */
+    public synchronized Running start(String name, Starter starter) throws IOException {
         if (ending) {
             throw new IOException("Refused to start " + name + ": everything is being ended");
         }
         Running old = running.get(name);
         if (old != null && old.process().isAlive()) {
-            throw new IllegalStateException(name + " runs already, pid " + old.process().pid());
+            throw new IllegalStateException(name + " runs already: " + old.process());
         }
         Path log = logs.resolve(name + ".log");
         for (int i = 2; Files.exists(log); i++) {
             log = logs.resolve(name + "-" + i + ".log");
         }
-        ProcessBuilder builder = new ProcessBuilder(command);
-        builder.directory(folder.toFile());
-        builder.redirectErrorStream(true);
-        builder.redirectOutput(log.toFile());
-        builder.redirectInput(new File("/dev/null"));
-        // A locale that knows every file name, whatever the user's is.
-        builder.environment().putIfAbsent("LC_ALL", "C.UTF-8");
-        Running started = new Running(name, builder.start(), log);
+        Running started = new Running(name, starter.start(log), log);
         running.put(name, started);
         return started;
     }
@@ -119,10 +127,7 @@ public final class ClusterProcesses implements AutoCloseable {
     /** SIGKILL to all of these at once, then waits until they are gone. */
     public void kill(List<String> names) throws IOException, InterruptedException {
         for (String name : names) {
-            Process process = get(name).process();
-            if (process.isAlive()) {
-                ProcessSignals.kill(process.pid());
-            }
+            get(name).process().destroyForcibly();
         }
         for (String name : names) {
             if (!get(name).process().waitFor(END_SECONDS, TimeUnit.SECONDS)) {

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Starts a cluster's programs on this machine. */
-public final class ProgramLauncher {
+public class ProgramLauncher {
     private final ClusterProcesses processes;
     private final ProgramCommandLines programs;
 

@@ -51,7 +51,7 @@ class AlertsIT {
                     exchange.close();
                 });
         hook.start();
-        try (SmallCluster cluster = new SmallCluster(70)) {
+        try (SmallCluster cluster = new SmallCluster()) {
             add(cluster, hook.getAddress().getPort());
             cluster.backup();
 

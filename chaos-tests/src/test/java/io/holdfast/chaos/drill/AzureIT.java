@@ -19,7 +19,7 @@ class AzureIT {
     @Test
     void backupsAreRestoredFromTheContainerAlone(@TempDir Path temp) throws Exception {
         try (Azurite azure = new Azurite(temp);
-                SmallCluster cluster = new SmallCluster(161)) {
+                SmallCluster cluster = new SmallCluster()) {
             List<String> place =
                     List.of(
                             LOCATION,

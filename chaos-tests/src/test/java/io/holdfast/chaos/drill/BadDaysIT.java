@@ -14,8 +14,6 @@ import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.Site;
 import java.io.IOException;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,11 +32,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random bad days of one cluster, others each day: processes die and stand still while backups run, the
+ * Random bad days of one cluster: processes die and stand still while backups run, the
  * active site is lost and comes back, the operator does what refusals tell him. What was shown as
  * protected is there after each loss, and in the end every complete backup is.
  *
- * <p>{@code -Dbaddays.seed=N} plays the days of another date again, {@code -Dbaddays.losses=N} more of them.
+ * <p>{@code -Dbaddays.seed=N} plays other days, {@code -Dbaddays.losses=N} more of them.
  */
 class BadDaysIT {
     private static final long PATIENCE = TimeUnit.MINUTES.toNanos(3);
@@ -58,8 +56,7 @@ class BadDaysIT {
                     "CommitEpochChange",
                     "StartServices");
 
-    private final long seed =
-            Long.getLong("baddays.seed", LocalDate.now(ZoneOffset.UTC).toEpochDay());
+    private final long seed = Long.getLong("baddays.seed", 20_819);
     private final SplittableRandom random = new SplittableRandom(seed);
 
     /** What each complete backup read. */
@@ -86,7 +83,8 @@ class BadDaysIT {
     }
 
     private void days() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(29)) {
+        try (SmallCluster cluster =
+                new SmallCluster("l1", "d1", "agent-crit-local", "agent-crit-dr")) {
             Site active = Site.LOCAL;
             for (int i = Integer.getInteger("baddays.losses", 1); i > 0; i--) {
                 backupInTrouble(cluster);

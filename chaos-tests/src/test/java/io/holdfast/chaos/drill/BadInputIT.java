@@ -17,6 +17,7 @@ import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
@@ -32,12 +33,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
@@ -60,7 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class BadInputIT {
     private static final long ADDRESSES_SECONDS = 180;
-    private static final long PATIENCE_SECONDS = 240;
+    private static final Duration PATIENCE = Duration.ofMinutes(4);
     private static final long FIRST_BIG_BYTES = 192L << 20;
     private static final int BIG_ATTEMPTS = 4;
     private static final String CLIENT = DrillTopology.CRITICAL;
@@ -230,7 +233,7 @@ class BadInputIT {
                 new ClusterProcesses(folder.resolve("logs-second"), () -> {})) {
             new ProgramLauncher(second, cluster).server("l1");
             ClusterProcesses.Running server = second.get("l1");
-            assertThat(server.process().waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+            assertThat(server.process().waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
             String log = Files.readString(server.log());
             assertThat(server.process().exitValue()).as(log).isEqualTo(1);
             assertThat(log.lines().toList())
@@ -351,14 +354,17 @@ class BadInputIT {
         for (int attempt = 1; attempt <= BIG_ATTEMPTS; attempt++) {
             Path big = data.resolve(name + ".bin");
             TreeMutator.writeRandom(big, bytes, name.hashCode() + attempt);
-            JobView job = holdfast.startBackup(CLIENT);
-            long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-            while (job.state() == JobView.State.OPEN && System.nanoTime() < until) {
-                if (job.progress().chunksDurable() > 0) {
-                    return job;
-                }
-                pause();
-                job = holdfast.job(job.id());
+            UUID id = holdfast.startBackup(CLIENT).id();
+            JobView job =
+                    ClusterWaits.atMost(PATIENCE)
+                            .pollInterval(Duration.ofMillis(100))
+                            .until(
+                                    () -> holdfast.job(id),
+                                    now ->
+                                            now.state() != JobView.State.OPEN
+                                                    || now.progress().chunksDurable() > 0);
+            if (job.state() == JobView.State.OPEN) {
+                return job;
             }
             assertThat(job.state()).as("faster than the eye").isEqualTo(JobView.State.COMPLETE);
             bytes *= 2;
@@ -382,47 +388,23 @@ class BadInputIT {
         assertThat(comparer.compare(expected, TreeDigest.of(target)).differences()).isEmpty();
     }
 
-    private static JobView awaitEnd(UUID id) throws Exception {
-        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        String last = "no answer";
-        while (System.nanoTime() < until) {
-            try {
-                JobView job = holdfast.job(id);
-                if (job.state() != JobView.State.OPEN) {
-                    return job;
-                }
-                last = job.toString();
-            } catch (CommandFailed notYet) {
-                last = notYet.getMessage();
-            }
-            pause();
-        }
-        return fail("job %s did not end; last seen: %s%n%s", id, last, logs());
+    private static JobView awaitEnd(UUID id) {
+        return ClusterWaits.until(
+                PATIENCE,
+                () -> holdfast.job(id),
+                job -> job.state() != JobView.State.OPEN,
+                BadInputIT::logs);
     }
 
-    private interface Wish {
-        boolean test(StatusView status);
-    }
-
-    private static StatusView awaitStatus(String what, Wish wish) throws Exception {
-        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        String last = "no answer";
-        while (System.nanoTime() < until) {
-            for (String name : processes.names()) {
-                assertThat(processes.isAlive(name)).as("%s runs%n%s", name, logs()).isTrue();
-            }
-            try {
-                StatusView status = holdfast.status();
-                if (wish.test(status)) {
-                    return status;
-                }
-                last = status.toString();
-            } catch (CommandFailed notYet) {
-                last = notYet.getMessage();
-            }
-            pause();
-        }
-        return fail("waited for %s; last seen: %s%n%s", what, last, logs());
+    private static StatusView awaitStatus(String what, Predicate<StatusView> wish) {
+        return ClusterWaits.until(
+                PATIENCE,
+                () -> {
+                    assertThat(processes.alive()).as(BadInputIT::logs).isEqualTo(processes.names());
+                    return holdfast.status();
+                },
+                wish,
+                () -> "Expected: " + what + "\n" + logs());
     }
 
     /** The last words of every process. */
@@ -505,9 +487,5 @@ class BadInputIT {
         int exit =
                 HoldfastCommand.run(new PrintWriter(out, true), new PrintWriter(err, true), args);
         return new Said(exit, out.toString(), err.toString());
-    }
-
-    private static void pause() throws InterruptedException {
-        Thread.sleep(100);
     }
 }

@@ -2,12 +2,13 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.AotTraining;
 import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.InProcessCli;
 import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.cluster.ProgramLauncher;
+import io.holdfast.chaos.kit.ClusterWaits;
+import io.holdfast.chaos.kit.EmbeddedLauncher;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import java.io.PrintWriter;
@@ -16,17 +17,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two catalogs at local, one of them on MariaDB, and one at DR: through silence, a move, a disaster and the way home. Real processes. */
+/** Two catalogs at local, one of them on MariaDB, and one at DR: through silence, a move, a disaster and the way home. */
 class CatalogsIT {
     private static final String SE_HOST = "127.61.1.46";
     private static final List<String> LOCAL = List.of("l1", "l2", "l3");
@@ -39,7 +40,7 @@ class CatalogsIT {
 
     @Test
     void clientsOfSeveralCatalogsAreOneCluster() throws Exception {
-        AotTraining.prepare(System.out::println);
+
         try (ClusterProcesses started = new ClusterProcesses(folder.resolve("logs"), () -> {})) {
             processes = started;
             begin();
@@ -70,7 +71,7 @@ class CatalogsIT {
         Path cluster = folder.resolve("cluster");
         passphrase =
                 Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
-        launch = new ProgramLauncher(processes, cluster);
+        launch = new EmbeddedLauncher(processes, cluster);
         holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init(
                 "p2",
@@ -271,27 +272,20 @@ class CatalogsIT {
         return said.out();
     }
 
-    private void await(Callable<Boolean> wish) throws Exception {
-        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(6);
-        while (System.nanoTime() < end) {
-            try {
-                if (wish.call()) {
-                    return;
-                }
-            } catch (CliDriver.CommandFailed notYet) {
-                // Nodes start, or elect.
-            }
-            Thread.sleep(500);
-        }
-        throw new AssertionError(
-                "waited 6 minutes: "
-                        + holdfast.say("status")
-                        + processes.names().stream()
-                                .map(name ->
-                                        "\n-- "
-                                                + name
-                                                + "\n"
-                                                + String.join("\n", processes.tail(name, 15)))
-                                .collect(Collectors.joining()));
+    private void await(Callable<Boolean> wish) {
+        ClusterWaits.until(
+                Duration.ofMinutes(6),
+                wish,
+                met -> met,
+                () ->
+                        holdfast.say("status")
+                                + processes.names().stream()
+                                        .map(name ->
+                                                "\n-- "
+                                                        + name
+                                                        + "\n"
+                                                        + String.join(
+                                                                "\n", processes.tail(name, 15)))
+                                        .collect(Collectors.joining()));
     }
 }

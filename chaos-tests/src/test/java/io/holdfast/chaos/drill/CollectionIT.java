@@ -86,7 +86,7 @@ class CollectionIT {
 
     @Test
     void expiredDataGoesFromBothSitesAndNothingElse() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(25, CollectionIT::impatient)) {
+        try (SmallCluster cluster = new SmallCluster(CollectionIT::impatient)) {
             CliDriver holdfast = cluster.holdfast;
             Path local = cluster.launch.store("l1");
             Path dr = cluster.launch.store("d1");
@@ -307,7 +307,7 @@ class CollectionIT {
     /** With the delay that everybody has: what somebody ended, in error or in malice, is still there. */
     @Test
     void whatAnOperatorEndedCanBeTakenBackAndALockEndsNever() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(27)) {
+        try (SmallCluster cluster = new SmallCluster()) {
             CliDriver holdfast = cluster.holdfast;
             UUID piece = cluster.backup();
             TreeDigest atBackup = TreeDigest.of(cluster.source);
@@ -351,7 +351,7 @@ class CollectionIT {
 
     @Test
     void anAbandonedSiteKeepsNothing() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(26, CollectionIT::impatient)) {
+        try (SmallCluster cluster = new SmallCluster(CollectionIT::impatient)) {
             CliDriver holdfast = cluster.holdfast;
             var _ = big(cluster, 1);
             UUID first = cluster.backup();

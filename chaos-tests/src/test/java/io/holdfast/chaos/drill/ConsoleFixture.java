@@ -8,18 +8,21 @@ import com.microsoft.playwright.PlaywrightException;
 import io.holdfast.chaos.cluster.AotTraining;
 import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.InProcessCli;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.chaos.kit.ClusterWaits;
+import io.holdfast.chaos.kit.EmbeddedLauncher;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the walks through the console share: real processes, and a real {@link Chromium}. */
+/** What the walks through the console share: embedded servers, and a real {@link Chromium}. */
 abstract class ConsoleFixture {
+    static final Duration PATIENCE = Duration.ofMinutes(5);
     static final String PASSWORD = "seven quiet owls at dusk";
     static final String MARKUP = "\"><img src=x onerror=alert(1)>";
 
@@ -67,17 +70,21 @@ abstract class ConsoleFixture {
                 .replace(" @", " " + temp + "/");
     }
 
-    void awaitStatus(String words) throws InterruptedException {
-        for (int left = 300; ; left--) {
-            StringWriter said = new StringWriter();
-            PrintWriter out = new PrintWriter(said);
-            new InProcessCli().run(out, out, own("status --json").split(" "));
-            if (said.toString().contains(words)) {
-                return;
-            }
-            assertThat(left).as("%s", said).isPositive();
-            Thread.sleep(1_000);
-        }
+    void awaitStatus(String words) {
+        awaitSaid("status --json", words);
+    }
+
+    void awaitSaid(String command, String words) {
+        ClusterWaits.atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(says(command)).contains(words));
+    }
+
+    /** All that a command for this cluster prints, whatever its exit code. */
+    String says(String command) {
+        StringWriter said = new StringWriter();
+        PrintWriter out = new PrintWriter(said);
+        new InProcessCli().run(out, out, own(command).split(" "));
+        return said.toString();
     }
 
     void choosePassword(String link) {
@@ -102,27 +109,18 @@ abstract class ConsoleFixture {
     }
 
     void start(String node) throws IOException {
-        Path cluster = temp.resolve("cluster");
-        processes.start(
-                node,
-                new ProgramCommandLines(cluster)
-                        .server(node, "-Dholdfast.home=" + installation.home),
-                cluster);
+        new EmbeddedLauncher(processes, temp.resolve("cluster")).server(node);
     }
 
-    void awaitServed(String address, String words) throws InterruptedException {
-        for (int left = 600; ; left--) {
-            String said;
-            try {
-                said = browser.page.request().get(address).text();
-            } catch (PlaywrightException e) {
-                said = e.getMessage();
-            }
-            if (said.contains(words)) {
-                return;
-            }
-            assertThat(left).as(said).isPositive();
-            Thread.sleep(500);
-        }
+    /** Starts the agent at a client's local site, as {@code agent-CLIENT-local}. */
+    void startAgent(String client) throws IOException {
+        new EmbeddedLauncher(processes, temp.resolve("cluster")).agent(client + "-local");
+    }
+
+    void awaitServed(String address, String words) {
+        ClusterWaits.atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(PlaywrightException.class)
+                .untilAsserted(() ->
+                        assertThat(browser.page.request().get(address).text()).contains(words));
     }
 }

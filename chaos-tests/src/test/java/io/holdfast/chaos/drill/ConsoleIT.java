@@ -19,7 +19,7 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 
 /**
- * A cluster's life with a browser's keyboard alone: after {@code init} no command changes anything. Real processes, and a real
+ * A cluster's life with a browser's keyboard alone: after {@code init} no command changes anything. In a real
  * {@link Chromium}, which judges each page on the way.
  */
 class ConsoleIT extends ConsoleFixture {

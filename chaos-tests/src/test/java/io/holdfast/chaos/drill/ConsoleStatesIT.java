@@ -328,11 +328,6 @@ class ConsoleStatesIT extends ConsoleFixture {
     }
 
     private JsonNode ask(String command) throws IOException {
-        String before = System.setProperty("holdfast.home", installation.home.toString());
-        try {
-            return holdfast(own(command));
-        } finally {
-            System.getProperties().compute("holdfast.home", (_, _) -> before);
-        }
+        return holdfast(own(command));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.kit.ClusterWaits;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -148,12 +149,12 @@ class ConsoleTasksIT extends ConsoleFixture {
         holdfast(own("mark " + backup + " bad"));
         holdfast(own("policy set keep-35-days --rpo 6h"));
         holdfast(own("client add web1 --invite --address 127.66.6.3 --source @srv"));
-        JsonNode report = holdfast(own("report"));
         // The history, which the report counts, is written some seconds after a backup.
-        for (int left = 300; report.at("/total/good").asInt() == 0 && left > 0; left--) {
-            Thread.sleep(500);
-            report = holdfast(own("report"));
-        }
+        JsonNode report =
+                ClusterWaits.atMost(PATIENCE)
+                        .until(
+                                () -> holdfast(own("report")),
+                                now -> now.at("/total/good").asInt() > 0);
         assertThat(report.at("/clients/0/mark").asText()).isEqualTo("BAD");
         assertThat(report.at("/clients/0/rpo").asText()).isEqualTo("6h");
         assertThat(report.at("/clients/1/rpoMet").asText())

@@ -48,7 +48,7 @@ class DamagedStorageIT {
 
     @BeforeAll
     void startACluster() throws Exception {
-        cluster = new SmallCluster(20, this::limitTheStore);
+        cluster = new SmallCluster(this::limitTheStore, "l1", "d1");
         goodDigest = TreeDigest.of(cluster.source);
         JobView full = cluster.holdfast.backup(CLIENT, true);
         assertThat(full.state()).isEqualTo(JobView.State.COMPLETE);

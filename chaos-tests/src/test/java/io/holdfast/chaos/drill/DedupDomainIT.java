@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A client moves to another dedup domain, and keeps its older backups. Real processes. */
+/** A client moves to another dedup domain, and keeps its older backups. */
 class DedupDomainIT {
     private static final String CRIT = SmallCluster.CLIENT;
 
@@ -24,7 +24,7 @@ class DedupDomainIT {
 
     @Test
     void aMovedClientSharesNothingAndKeepsItsOlderBackups() throws Exception {
-        try (SmallCluster started = new SmallCluster(51)) {
+        try (SmallCluster started = new SmallCluster()) {
             cluster = started;
             String passphrase = cluster.passphrase.toString();
             TreeDigest digest = TreeDigest.of(cluster.source);

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Smart homes, with real processes: a model house of two devices, and two new houses. Those in the north keep
+ * Smart homes: a model house of two devices, and two new houses. Those in the north keep
  * their settings in a folder, those in the south behind a REST interface. They have the example addresses, so it needs root.
  */
 class DevicesIT {
@@ -59,7 +59,7 @@ class DevicesIT {
                 });
         http.start();
         giveLoopback("replace");
-        try (SmallCluster started = new SmallCluster(38)) {
+        try (SmallCluster started = new SmallCluster()) {
             cluster = started;
             build();
             exampleIdentifiersRun();

@@ -8,13 +8,15 @@ import io.holdfast.chaos.cluster.AotTraining;
 import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.InProcessCli;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.chaos.kit.ClusterWaits;
+import io.holdfast.chaos.kit.EmbeddedLauncher;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Everybody joins by the line that he was given, and local burns with every operator's folder. Real processes; needs
+ * Everybody joins by the line that he was given, and local burns with every operator's folder. Needs
  * {@code curl}, {@code tar} and {@code sha256sum}.
  */
 class EnrolmentIT {
@@ -141,10 +143,7 @@ class EnrolmentIT {
     }
 
     private void start(Path cluster, String node) throws IOException {
-        processes.start(
-                node,
-                new ProgramCommandLines(cluster).server(node, "-Dholdfast.home=" + home),
-                cluster);
+        new EmbeddedLauncher(processes, cluster).server(node);
     }
 
     private String paste(JsonNode invited, String machine, int exit) throws Exception {
@@ -165,15 +164,10 @@ class EnrolmentIT {
     private CliDriver.Result say(String command) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        String before = System.setProperty("holdfast.home", home.toString());
-        try {
-            int exit =
-                    new InProcessCli()
-                            .run(new PrintWriter(out), new PrintWriter(err), command.split(" "));
-            return new CliDriver.Result(exit, out.toString(), err.toString());
-        } finally {
-            System.getProperties().compute("holdfast.home", (_, _) -> before);
-        }
+        int exit =
+                new InProcessCli()
+                        .run(new PrintWriter(out), new PrintWriter(err), command.split(" "));
+        return new CliDriver.Result(exit, out.toString(), err.toString());
     }
 
     private JsonNode done(String command) throws IOException {
@@ -186,14 +180,10 @@ class EnrolmentIT {
         return done(command + " --context " + context);
     }
 
-    private void await(String command, String word) throws InterruptedException {
-        for (int left = 240; ; left--) {
-            CliDriver.Result said = say(command + " --json --context " + context);
-            if (said.out().contains(word)) {
-                return;
-            }
-            assertThat(left).as("%s: %s", command, said).isPositive();
-            Thread.sleep(1000);
-        }
+    private void await(String command, String word) {
+        ClusterWaits.atMost(Duration.ofMinutes(4))
+                .until(
+                        () -> say(command + " --json --context " + context),
+                        said -> said.out().contains(word));
     }
 }

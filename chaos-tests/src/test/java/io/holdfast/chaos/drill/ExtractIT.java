@@ -21,7 +21,7 @@ class ExtractIT {
 
     @BeforeAll
     void backUpTwiceAndLoseTheAgents() throws Exception {
-        cluster = SmallCluster.oneSite(79);
+        cluster = SmallCluster.oneSite();
         sh(0, "rm -r source; $KIT/make-tree source; $KIT/check --describe source >first.json");
         first = cluster.backup();
         sh(

@@ -36,7 +36,7 @@ class ImportIT {
 
     @BeforeAll
     void start() throws Exception {
-        cluster = new SmallCluster(80);
+        cluster = new SmallCluster();
     }
 
     @AfterAll

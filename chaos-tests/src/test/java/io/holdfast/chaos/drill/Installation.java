@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 final class Installation implements AutoCloseable {
     final Path home;
     private final Path temp;
+    private final String formerHome;
 
     Installation(Path temp) throws Exception {
         this.temp = temp;
@@ -38,6 +39,8 @@ final class Installation implements AutoCloseable {
                                 .start()
                                 .waitFor())
                 .isZero();
+        // Embedded servers and commands find the agent's archive by this property.
+        formerHome = System.setProperty("holdfast.home", home.toString());
     }
 
     /** Runs a line as on a client's machine; answers what it said. */
@@ -55,6 +58,7 @@ final class Installation implements AutoCloseable {
     /** Kills the agents that lines have started. */
     @Override
     public void close() throws IOException {
+        System.getProperties().compute("holdfast.home", (_, _) -> formerHome);
         kill("");
     }
 

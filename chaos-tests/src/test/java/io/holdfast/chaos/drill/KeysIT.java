@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The passphrase changes, and the backups from before stay restorable in every way. Real processes. */
+/** The passphrase changes, and the backups from before stay restorable in every way. */
 class KeysIT {
     private SmallCluster cluster;
     private Path home;
@@ -36,7 +36,7 @@ class KeysIT {
 
     @Test
     void aRetiredKeyCannotBeRemovedBeforeTheRotationHasMovedItsClients() throws Exception {
-        try (SmallCluster small = SmallCluster.oneSite(163)) {
+        try (SmallCluster small = SmallCluster.oneSite()) {
             Path next =
                     Files.writeString(small.folder.resolve("next"), "another long passphrase\n");
             // Between its two steps, the rotation saves a file there.
@@ -70,7 +70,7 @@ class KeysIT {
 
     @Test
     void oldBackupsOpenWithTheNewPassphraseAlone() throws Exception {
-        try (SmallCluster started = new SmallCluster(57)) {
+        try (SmallCluster started = new SmallCluster()) {
             cluster = started;
             home = cluster.folder.resolve("cluster");
             tree = TreeDigest.of(cluster.source);

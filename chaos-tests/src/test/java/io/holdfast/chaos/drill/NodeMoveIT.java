@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class NodeMoveIT {
     @Test
     void nodesMoveAndKeepTheirBackups() throws Exception {
-        try (SmallCluster c = SmallCluster.oneSite(93)) {
+        try (SmallCluster c = SmallCluster.oneSite()) {
             TreeDigest files = TreeDigest.of(c.source);
             UUID first = c.backup();
             String settings = c.says(0, "export");

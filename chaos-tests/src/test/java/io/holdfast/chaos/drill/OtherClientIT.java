@@ -11,11 +11,11 @@ import java.nio.file.Path;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** One client and another's data: theirs alone, but for whoever has the passphrase. Real processes. */
+/** One client and another's data: theirs alone, but for whoever has the passphrase. */
 class OtherClientIT {
     @Test
     void onlyThePassphraseGivesOneClientsDataToAnother() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(27)) {
+        try (SmallCluster cluster = new SmallCluster()) {
             CliDriver holdfast = cluster.holdfast;
             TreeDigest digest = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();

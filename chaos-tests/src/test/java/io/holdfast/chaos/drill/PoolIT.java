@@ -102,11 +102,11 @@ class PoolIT {
     void aStoreBecomesAPoolThatLosesAMemberAndItsSite() throws Exception {
         try (SmallCluster c =
                 new SmallCluster(
-                        94,
                         launch -> {
                             impatient(launch, "l1");
                             impatient(launch, "d1");
-                        })) {
+                        },
+                        "l5")) {
             add(c, "l4", "local", c.local(48));
             add(c, "l5", "local", c.local(49));
             Backup alone = backup(c, 1);

@@ -44,12 +44,10 @@ class PoolRebuildIT {
     @Test
     void aPoolRebuildsTheShareOfAMemberThatStaysAway() throws Exception {
         try (SmallCluster c =
-                new SmallCluster(
-                        58,
-                        launch -> {
-                            impatient(launch, "l1");
-                            impatient(launch, "d1");
-                        })) {
+                new SmallCluster(launch -> {
+                    impatient(launch, "l1");
+                    impatient(launch, "d1");
+                })) {
             for (int n = 4; n <= 5; n++) {
                 c.holdfast.addStorageNode("l" + n, c.local(44 + n), c.passphrase);
                 impatient(c.launch, "l" + n);
@@ -111,7 +109,7 @@ class PoolRebuildIT {
 
     @Test
     void aMemberWhoseDiskHasFailedIsEvictedWhileItsNodeRuns() throws Exception {
-        try (SmallCluster c = new SmallCluster(58)) {
+        try (SmallCluster c = new SmallCluster()) {
             c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
             c.launch.server("l4");
             c.says(

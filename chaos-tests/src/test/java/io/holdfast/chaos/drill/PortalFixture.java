@@ -25,9 +25,9 @@ abstract class PortalFixture {
     Path tests;
 
     @SuppressWarnings("AssignmentExpression") // subclasses use the resources through fields
-    void walk(int network, Executable steps) throws Exception {
+    void walk(Executable steps) throws Exception {
         try (var _ = browser = new Chromium();
-                var _ = cluster = new SmallCluster(network)) {
+                var _ = cluster = new SmallCluster()) {
             try {
                 tests = Files.createDirectory(cluster.folder.resolve("tests"));
                 steps.execute();

@@ -50,18 +50,16 @@ class PortalIT extends PortalFixture {
 
     @Test
     void anOwnerBacksUpRestoresCertifiesAndLosesASite() throws Exception {
-        walk(
-                67,
-                () -> {
-                    begin();
-                    backUp();
-                    restore();
-                    certify();
-                    steal();
-                    compareAndDownload();
-                    secondFactor();
-                    loseLocal();
-                });
+        walk(() -> {
+            begin();
+            backUp();
+            restore();
+            certify();
+            steal();
+            compareAndDownload();
+            secondFactor();
+            loseLocal();
+        });
     }
 
     private void begin() throws Exception {

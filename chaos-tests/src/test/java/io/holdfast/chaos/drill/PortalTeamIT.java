@@ -48,18 +48,15 @@ class PortalTeamIT extends PortalFixture {
                 });
         hook.start();
         try (TestOidcProvider provider = new TestOidcProvider()) {
-            walk(
-                    68,
-                    () -> {
-                        begin(provider);
-                        chooseSettings(
-                                "http://127.0.0.1:" + hook.getAddress().getPort() + "/owners/");
-                        restoreAVersionElsewhere();
-                        testOnAnotherSystem();
-                        talk();
-                        handOver(provider);
-                        loseLocal(provider);
-                    });
+            walk(() -> {
+                begin(provider);
+                chooseSettings("http://127.0.0.1:" + hook.getAddress().getPort() + "/owners/");
+                restoreAVersionElsewhere();
+                testOnAnotherSystem();
+                talk();
+                handOver(provider);
+                loseLocal(provider);
+            });
         } finally {
             hook.stop(0);
         }

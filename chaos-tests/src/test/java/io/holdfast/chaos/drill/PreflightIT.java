@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class PreflightIT {
     @Test
     void aStorageThatIsDeadAtDrIsNamed() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(71)) {
+        try (SmallCluster cluster = new SmallCluster()) {
             cluster.await(cluster.holdfast::preflight, p -> p.seen().size() == 1);
             listsUntil(cluster);
             String dead = cluster.dr(4) + ":1";

@@ -8,12 +8,15 @@ import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.InProcessCli;
 import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.cluster.ProgramLauncher;
+import io.holdfast.chaos.kit.ClusterWaits;
+import io.holdfast.chaos.kit.EmbeddedLauncher;
 import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A machine becomes a client by one file. Methods and agents then arrive by push, also when the local site is lost. Real
- * processes; needs {@code tar}, {@code sha256sum} and a kernel with Landlock.
+ * A machine becomes a client by one file. Methods and agents then arrive by push, also when the local site is lost. The agents
+ * are real processes; needs {@code tar}, {@code sha256sum} and a kernel with Landlock.
  */
 class PushIT {
     private static final Path EXAMPLE = Path.of("../media-agent/examples/tar");
@@ -51,7 +54,7 @@ class PushIT {
         Files.writeString(source.resolve("plan"), "of the first week");
         holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init("p2-small", passphrase, "--local", "127.62.1.1", "--dr", "127.62.2.1");
-        ProgramLauncher launch = new ProgramLauncher(processes, cluster);
+        ProgramLauncher launch = new EmbeddedLauncher(processes, cluster);
         launch.server("l1");
         launch.server("d1");
         await("status --json", "\"SYNC\"");
@@ -184,18 +187,14 @@ class PushIT {
     }
 
     /** Until the agents of both sites have a version, without anybody asking them. */
-    private void awaitAgents(String method, String version) throws InterruptedException {
+    private void awaitAgents(String method, String version) {
         await("method show " + method, "db1 +dr +%1$s .*\ndb1 +local +%1$s ".formatted(version));
     }
 
-    private void await(String command, String pattern) throws InterruptedException {
-        for (int left = 240; ; left--) {
-            CliDriver.Result said = holdfast.say(command.split(" "));
-            if (Pattern.compile(pattern).matcher(said.out()).find()) {
-                return;
-            }
-            assertThat(left).as("%s: %s", command, said).isPositive();
-            Thread.sleep(1000);
-        }
+    private void await(String command, String pattern) {
+        ClusterWaits.atMost(Duration.ofMinutes(4))
+                .until(
+                        () -> holdfast.say(command.split(" ")),
+                        said -> Pattern.compile(pattern).matcher(said.out()).find());
     }
 }

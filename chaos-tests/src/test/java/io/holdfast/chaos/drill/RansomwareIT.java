@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.chaos.cluster.InProcessCli;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.drill.RansomwareSimulator.Attack;
@@ -56,8 +55,7 @@ class RansomwareIT extends ConsoleFixture {
                         "user add ada --role administrator --password-file @secret --passphrase-file @secret"));
         Path source = shell("srv", OFFICE);
         holdfast(own("client add db1 --address 127.66.6.2:3456 --source " + source));
-        processes.start(
-                "agent", new ProgramCommandLines(temp.resolve("cluster")).agent("db1-local"), temp);
+        startAgent("db1");
         return source;
     }
 
@@ -160,7 +158,8 @@ class RansomwareIT extends ConsoleFixture {
                 rm -r docs; mkdir videos
                 for n in {1..40}; do { printf '\\0\\0\\0 ftypisom'; head -c 400000 /dev/urandom; } >videos/$n.mp4; done
                 """);
-        String log = "for n in {1..40}; do shuf -n 300 /var/log/dpkg.log >$n.log; done";
+        String log =
+                "for n in {1..40}; do seq $((DAY * 1000 + n)) 7919 2400000 | sed 's/.*/status installed package-& version 1.&/' >$n.log; done";
         days(
                 "rotation",
                 4,

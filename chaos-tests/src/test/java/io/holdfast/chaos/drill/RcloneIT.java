@@ -29,7 +29,7 @@ class RcloneIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new SmallCluster(160);
+        cluster = new SmallCluster();
         sh(
                 """
                 mkdir -p dav/Shared/{docs/deep,docs.d,empty} s3/bucket; cd dav/Shared

@@ -89,7 +89,7 @@ class RecoverIT {
 
     @Test
     void oneSiteComesBackFromItsStore() throws Exception {
-        try (SmallCluster cluster = SmallCluster.oneSite(62)) {
+        try (SmallCluster cluster = SmallCluster.oneSite()) {
             CliDriver holdfast = cluster.holdfast;
             TreeDigest tree = TreeDigest.of(cluster.source);
             UUID held = cluster.backup();
@@ -136,7 +136,7 @@ class RecoverIT {
 
     @Test
     void twoSitesComeBackFromAStoreAndFromEachOther() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(63)) {
+        try (SmallCluster cluster = new SmallCluster()) {
             CliDriver holdfast = cluster.holdfast;
             Path record = cluster.launch.store("l1").resolve("RECORD");
             TreeDigest first = TreeDigest.of(cluster.source);

@@ -64,13 +64,13 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Rehearsals beside production that goes on: what they measure and restore, and that production is
- * afterwards what it was, but for a report. Both sites and both agents are processes of their own. The
+ * afterwards what it was, but for a report. DR is a real process, since it is killed at work. The
  * last of the tests damages the storage at DR.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RehearsalIT {
-    private static final int NETWORK = 27;
+
     private static final int REFUSED = 3;
     private static final Epoch FAR_AHEAD = new Epoch(99, Site.DR);
 
@@ -83,7 +83,7 @@ class RehearsalIT {
 
     @BeforeAll
     void aClusterWithTwoProtectedPieces() throws Exception {
-        cluster = new SmallCluster(NETWORK);
+        cluster = new SmallCluster("d1");
         holdfast = cluster.holdfast;
         operator = OperatorContext.read(holdfast.context());
         home = operator.clusterDir();
@@ -255,7 +255,7 @@ class RehearsalIT {
 
     /** Ports at which something listens at DR's address, as the kernel writes them. */
     private static Set<String> listening() throws IOException {
-        String here = String.format("%02X%02X%02X%02X:", 4, 2, NETWORK, 127);
+        String here = String.format("%02X%02X%02X%02X:", 4, 2, SmallCluster.NETWORK, 127);
         Set<String> ports = new TreeSet<>();
         for (String table : List.of("tcp", "tcp6")) {
             for (String line : Files.readAllLines(Path.of("/proc/net", table))) {

@@ -35,7 +35,7 @@ class ReturnIT {
 
     @Test
     void divergedSitesAreReconciled() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(23)) {
+        try (SmallCluster cluster = new SmallCluster()) {
             CliDriver holdfast = cluster.holdfast;
             String both = cluster.local(90);
             String onlyThere = cluster.local(91);

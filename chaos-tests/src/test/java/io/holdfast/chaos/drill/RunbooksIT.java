@@ -43,7 +43,7 @@ class RunbooksIT {
 
     @BeforeAll
     void beforeTheBadDay() throws Exception {
-        cluster = new SmallCluster(41);
+        cluster = new SmallCluster();
         machines = new RunbookMachines(cluster);
         home = cluster.folder.resolve("cluster");
         values.put("db1", CLIENT);

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What an administrator changes later: a rate for the link, a lock until expiry, a client's name. Real processes, and a pool. */
+/** What an administrator changes later: a rate for the link, a lock until expiry, a client's name. With a pool. */
 class SecondMonthIT {
     private static final String OLD = SmallCluster.CLIENT;
     private static final long RATE = 100_000;
@@ -28,7 +28,7 @@ class SecondMonthIT {
 
     @Test
     void aLimitALockAndANewNameHoldThroughSwitchoverAndFailover() throws Exception {
-        try (SmallCluster started = new SmallCluster(157)) {
+        try (SmallCluster started = new SmallCluster()) {
             c = started;
             TreeDigest digest = TreeDigest.of(c.source);
             c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** One site, then two, then a witness, and back, with real processes and without a file that is edited. */
+/** One site, then two, then a witness, and back, without a file that is edited. */
 class SitesIT {
     @Test
     void aClusterGrowsAndShrinksWhileItWorks() throws Exception {
-        try (SmallCluster c = SmallCluster.oneSite(87)) {
+        try (SmallCluster c = SmallCluster.oneSite()) {
             TreeDigest files = TreeDigest.of(c.source);
             UUID first = c.backup();
             assertThat(c.says(0, "backup", SmallCluster.CLIENT)).contains("UNPROTECTED");

@@ -7,10 +7,13 @@ import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.InProcessCli;
-import io.holdfast.chaos.cluster.PollInterval;
 import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
+import io.holdfast.chaos.fault.FaultAssumptions;
+import io.holdfast.chaos.fault.LoopbackPartition;
+import io.holdfast.chaos.kit.ClusterWaits;
+import io.holdfast.chaos.kit.EmbeddedLauncher;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PreflightView;
@@ -19,18 +22,29 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A cluster of real processes for a test: one server at each site, and a critical client with an agent
- * at each. On loopback addresses of its own.
+ * A cluster for a test: one server at each site, and a critical client with an agent at each. One runs at a time.
+ * They run in this JVM, but for those that the test names as real processes.
  */
 final class SmallCluster implements AutoCloseable {
     static final String CLIENT = "crit";
+
+    /** The second number of its loopback addresses: 127.NETWORK.SITE.x. */
+    static final int NETWORK = 27;
+
+    private static final String LOCAL_NET = "127." + NETWORK + ".1.";
+    private static final String DR_NET = "127." + NETWORK + ".2.";
+
+    /** Archives of what {@code init} has made, by its options: keys take longer to make than a node to start. */
+    private static final Map<List<String>, byte[]> TEMPLATES = new HashMap<>();
 
     private final String localNet;
     private final String drNet;
@@ -41,26 +55,26 @@ final class SmallCluster implements AutoCloseable {
 
     final Path source;
     final ClusterProcesses processes;
-    final ProgramLauncher launch;
+    final EmbeddedLauncher launch;
     final CliDriver holdfast;
 
     /**
      * Starts it and waits for SYNC.
      *
-     * @param network second number of its addresses: 127.NETWORK.SITE.x
+     * @param real see {@link EmbeddedLauncher}
      */
-    SmallCluster(int network) throws Exception {
-        this(network, made -> {});
+    SmallCluster(String... real) throws Exception {
+        this(_ -> {}, real);
     }
 
     /** The same; {@code before} acts between the making of the cluster and its start. */
-    SmallCluster(int network, Before before) throws Exception {
-        this(network, before, true);
+    SmallCluster(Before before, String... real) throws Exception {
+        this(LOCAL_NET, DR_NET, before, true, real);
     }
 
     /** Only the local site runs, and the MBR lists no other one. */
-    static SmallCluster oneSite(int network) throws Exception {
-        return new SmallCluster(network, _ -> {}, false);
+    static SmallCluster oneSite() throws Exception {
+        return new SmallCluster(LOCAL_NET, DR_NET, _ -> {}, false);
     }
 
     /** At the example addresses, which this machine must have: 10.10.11.x, and 10.50.4.x at DR. */
@@ -68,11 +82,8 @@ final class SmallCluster implements AutoCloseable {
         return new SmallCluster("10.10.11.", "10.50.4.", _ -> {}, true);
     }
 
-    private SmallCluster(int network, Before before, boolean withDr) throws Exception {
-        this("127." + network + ".1.", "127." + network + ".2.", before, withDr);
-    }
-
-    private SmallCluster(String localNet, String drNet, Before before, boolean withDr)
+    private SmallCluster(
+            String localNet, String drNet, Before before, boolean withDr, String... real)
             throws Exception {
         this.localNet = localNet;
         this.drNet = drNet;
@@ -85,9 +96,11 @@ final class SmallCluster implements AutoCloseable {
             Files.createDirectories(file.getParent());
             TreeMutator.writeRandom(file, 1000 + i * 317L, i);
         }
-        AotTraining.prepare(System.out::println);
+        if (real.length > 0) {
+            AotTraining.prepare(System.out::println);
+        }
         processes = new ClusterProcesses(folder.resolve("logs"), () -> {});
-        launch = new ProgramLauncher(processes, cluster);
+        launch = new EmbeddedLauncher(processes, cluster, real);
         holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         try {
             start(before, withDr);
@@ -118,17 +131,9 @@ final class SmallCluster implements AutoCloseable {
     private void start(Before before, boolean withDr) throws Exception {
         Files.writeString(passphrase, "correct horse battery staple\n");
         if (withDr) {
-            holdfast.init(
-                    "p2-small",
-                    passphrase,
-                    "--local",
-                    local(44),
-                    "--device",
-                    local(45),
-                    "--dr",
-                    dr(4));
+            init("p2-small", "--local", local(44), "--device", local(45), "--dr", dr(4));
         } else {
-            holdfast.init("one-site", passphrase, "--local", local(44));
+            init("one-site", "--local", local(44));
         }
         before.act(launch);
         launch.server("l1");
@@ -149,34 +154,34 @@ final class SmallCluster implements AutoCloseable {
         awaitStatus(s -> s.replication().equals(withDr ? "SYNC" : "NONE"));
     }
 
+    private void init(String profile, String... addresses) throws Exception {
+        Path archive = folder.resolve("template.tar");
+        byte[] template = TEMPLATES.get(List.of(addresses));
+        if (template == null) {
+            holdfast.init(profile, passphrase, addresses);
+            sh("tar -cf template.tar cluster");
+            TEMPLATES.put(List.of(addresses), Files.readAllBytes(archive));
+        } else {
+            Files.write(archive, template);
+            sh("tar -xpf template.tar");
+        }
+        Files.delete(archive);
+    }
+
     StatusView awaitStatus(Predicate<StatusView> wish) throws Exception {
         return await(holdfast::status, wish);
     }
 
     /** Asks until the answer is as wished; two minutes at most. */
     <T> T await(Callable<T> asked, Predicate<T> wish) throws Exception {
-        long began = System.nanoTime();
-        long end = began + TimeUnit.SECONDS.toNanos(120);
-        String last = "";
-        while (System.nanoTime() < end) {
-            try {
-                T now = asked.call();
-                if (wish.test(now)) {
-                    return now;
-                }
-                last = String.valueOf(now);
-            } catch (CommandFailed notYet) {
-                last = notYet.getMessage();
-            }
-            PollInterval.sleep(began);
-        }
-        throw new AssertionError(
-                "waited 120 s; last seen: "
-                        + last
-                        + "\n"
-                        + String.join("\n", processes.tail("l1", 30))
-                        + "\n"
-                        + String.join("\n", processes.tail("d1", 30)));
+        return ClusterWaits.until(
+                Duration.ofMinutes(2),
+                asked,
+                wish,
+                () ->
+                        String.join("\n", processes.tail("l1", 30))
+                                + "\n"
+                                + String.join("\n", processes.tail("d1", 30)));
     }
 
     /** Until DR has every backup that is complete. */
@@ -190,7 +195,13 @@ final class SmallCluster implements AutoCloseable {
                                 .allMatch(job -> job.protectedAt() != null));
     }
 
-    /** Kills the local server and the client's agent there, and makes DR active as soon as that is allowed. */
+    /** Drops the packets between the embedded programs of the two sites, until the result is closed. Commands still reach both. */
+    LoopbackPartition cutLink() throws IOException {
+        return FaultAssumptions.orSkip(
+                () -> LoopbackPartition.between(localNet + "0/24", drNet + "0/24"));
+    }
+
+    /** Ends the local server and the client's agent there, and makes DR active as soon as that is allowed. */
     void loseLocalSiteAndFailOver() throws Exception {
         processes.kill(List.of("l1", "agent-crit-local"));
         await(holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);

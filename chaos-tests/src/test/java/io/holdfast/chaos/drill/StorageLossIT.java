@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class StorageLossIT {
     @Test
     void aStoreIsLostAndHealed() throws Exception {
-        try (SmallCluster cluster = new SmallCluster(24)) {
+        try (SmallCluster cluster = new SmallCluster("l1", "d1")) {
             CliDriver holdfast = cluster.holdfast;
             TreeDigest first = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class StorageNodeIT {
     @Test
     void followsTheRecordAndCountsInNoQuorum() throws Exception {
-        try (SmallCluster c = new SmallCluster(93)) {
+        try (SmallCluster c = new SmallCluster()) {
             assertThatThrownBy(() -> c.holdfast.addStorageNode("l1", c.local(48), c.passphrase))
                     .hasMessageContaining("There is a node l1");
             assertThatThrownBy(() -> c.holdfast.addStorageNode("l4", c.dr(4), c.passphrase))

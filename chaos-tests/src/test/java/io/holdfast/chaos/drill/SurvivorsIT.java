@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.chaos.cluster.InProcessCli;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.chaos.kit.ClusterWaits;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -25,7 +25,7 @@ class SurvivorsIT extends ConsoleFixture {
         judged(() -> {
             begin();
             askBeforehand();
-            processes.kill(List.of("l1", "dead"));
+            processes.kill(List.of("l1", "agent-dead-local"));
             takeOverInTheBrowser();
             goOnAtDr();
             failBack();
@@ -62,13 +62,6 @@ class SurvivorsIT extends ConsoleFixture {
                         "client add %s --address 127.66.7.%d:3456 --passphrase-file @secret %s"
                                 .formatted(name, host, options)));
         startAgent(name);
-    }
-
-    private void startAgent(String name) throws IOException {
-        processes.start(
-                name,
-                new ProgramCommandLines(temp.resolve("cluster")).agent(name + "-local"),
-                temp);
     }
 
     private void askBeforehand() throws Exception {
@@ -169,28 +162,10 @@ class SurvivorsIT extends ConsoleFixture {
         return states;
     }
 
-    private void awaitBackups(String client, int count) throws Exception {
-        for (int left = 600; holdfast(own("backups --client " + client)).size() < count; left--) {
-            assertThat(left).as("%s has %d backups", client, count).isPositive();
-            Thread.sleep(250);
-        }
-    }
-
-    private void awaitSaid(String command, String words) throws InterruptedException {
-        for (int left = 200; ; left--) {
-            String said = says(command);
-            if (said.contains(words)) {
-                return;
-            }
-            assertThat(left).as("%s", said).isPositive();
-            Thread.sleep(500);
-        }
-    }
-
-    private String says(String command) {
-        StringWriter said = new StringWriter();
-        PrintWriter out = new PrintWriter(said);
-        new InProcessCli().run(out, out, own(command).split(" "));
-        return said.toString();
+    private void awaitBackups(String client, int count) {
+        ClusterWaits.atMost(PATIENCE)
+                .until(
+                        () -> holdfast(own("backups --client " + client)),
+                        all -> all.size() >= count);
     }
 }

@@ -32,7 +32,7 @@ class VirtualMachinesIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new SmallCluster(159);
+        cluster = new SmallCluster();
         host = new PrivateLibvirt(cluster.folder.resolve("host"));
         standIn = new PrivateLibvirt(cluster.folder.resolve("dr"));
         host.serve(cluster.launch.programs().agentConfig("crit-local"));

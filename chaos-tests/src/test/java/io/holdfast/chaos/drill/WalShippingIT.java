@@ -35,7 +35,7 @@ class WalShippingIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new SmallCluster(161);
+        cluster = new SmallCluster("l1", "agent-crit-local");
         bin = cluster.sh("ls -dv /usr/lib/postgresql/*/bin | tail -1");
         home = cluster.folder.resolve("pg");
         cluster.sh(

@@ -8,13 +8,13 @@ import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.cluster.NamespaceBackend;
-import io.holdfast.chaos.cluster.PollInterval;
 import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
@@ -24,13 +24,15 @@ import io.holdfast.node.api.StatusView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,7 +54,7 @@ final class ScenarioCluster implements AutoCloseable {
     /** Roles of members that live with the newest lineage. */
     private static final Set<String> RESTING = Set.of("ACTIVE", "STANDBY", "WITNESS", "STORAGE");
 
-    private static final long PATIENCE_SECONDS = 240;
+    private static final Duration PATIENCE = Duration.ofMinutes(4);
 
     final ClusterBackend backend;
     final RemoteCli desk;
@@ -66,11 +68,6 @@ final class ScenarioCluster implements AutoCloseable {
     private final Map<UUID, TreeDigest> shownProtected = new LinkedHashMap<>();
     private int changes;
     private int restores;
-
-    /** Something that is asked again until it is as wished. */
-    interface Asked<T> {
-        T get() throws Exception;
-    }
 
     /** Prepares machines that no program runs on yet. */
     interface Preparation {
@@ -333,11 +330,21 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** The same for a backup of another client. */
     void assertRestores(UUID piece, TreeDigest expected, String client) throws Exception {
+        assertRestored(startRestore(piece, client), expected);
+    }
+
+    private record Restore(UUID piece, UUID job, Path target) {}
+
+    private Restore startRestore(UUID piece, String client) throws CommandFailed {
         Path target = folder.resolve("restored-" + ++restores);
-        JobView job = ended(holdfast.startRestore(piece, client, target).id());
+        return new Restore(piece, holdfast.startRestore(piece, client, target).id(), target);
+    }
+
+    private void assertRestored(Restore restore, TreeDigest expected) throws Exception {
+        JobView job = ended(restore.job());
         assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
-        assertThat(comparer.compare(expected, TreeDigest.of(target)).differences())
-                .as("piece %s restored", piece)
+        assertThat(comparer.compare(expected, TreeDigest.of(restore.target())).differences())
+                .as("piece %s restored", restore.piece())
                 .isEmpty();
     }
 
@@ -392,23 +399,8 @@ final class ScenarioCluster implements AutoCloseable {
                                 && s.stores().stream().allMatch(StatusView.Store::reachable));
     }
 
-    <T> T await(String what, Asked<T> asked, Predicate<T> wish) throws Exception {
-        long began = System.nanoTime();
-        long end = began + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        @Nullable Object last = "no answer";
-        while (System.nanoTime() < end) {
-            try {
-                T now = asked.get();
-                if (wish.test(now)) {
-                    return now;
-                }
-                last = now;
-            } catch (CommandFailed notYet) {
-                last = notYet.getMessage();
-            }
-            PollInterval.sleep(began);
-        }
-        throw new AssertionError("waited for " + what + "; last seen: " + last + "\n" + logs());
+    <T> T await(String what, Callable<T> asked, Predicate<T> wish) {
+        return ClusterWaits.until(PATIENCE, asked, wish, () -> "Expected: " + what + "\n" + logs());
     }
 
     private String logs() {
@@ -432,13 +424,15 @@ final class ScenarioCluster implements AutoCloseable {
                         .map(StatusView.Member::site)
                         .collect(Collectors.toSet());
         assertThat(active).containsExactly(site);
-        for (UUID piece : List.copyOf(shownProtected.keySet())) {
-            assertRestores(piece);
+        Set<UUID> pieces = new LinkedHashSet<>(shownProtected.keySet());
+        pieces.addAll(List.of(others));
+        // Started together, each has ended by the time it is asked for, and needs no polling.
+        List<Restore> started = new ArrayList<>();
+        for (UUID piece : pieces) {
+            started.add(startRestore(piece, CLIENT));
         }
-        for (UUID piece : others) {
-            if (!shownProtected.containsKey(piece)) {
-                assertRestores(piece);
-            }
+        for (Restore restore : started) {
+            assertRestored(restore, digests.get(restore.piece()));
         }
         protect(backUp());
     }

@@ -1,0 +1,74 @@
+package io.holdfast.chaos.kit;
+
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.agent.service.AgentServer;
+import io.holdfast.chaos.cluster.ClusterProcesses;
+import io.holdfast.chaos.cluster.ProgramLauncher;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.server.NodeServer;
+import io.holdfast.node.state.Timing;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+
+/** Starts a cluster's servers and agents in this JVM, whose code is compiled already. */
+public final class EmbeddedLauncher extends ProgramLauncher {
+    private static final Timing TIMING =
+            Timing.REAL
+                    .with(Timing.Wait.MAX_LOOP_PAUSE, Duration.ofSeconds(1))
+                    .with(Timing.Wait.AGENT_LOST, Duration.ofSeconds(20))
+                    .with(Timing.Wait.AGENT_PROBE, Duration.ofSeconds(3))
+                    .with(Timing.Wait.CATALOG_SWEEP, Duration.ofSeconds(3))
+                    .with(Timing.Wait.NO_LEADER_ALERT, Duration.ofSeconds(8))
+                    .with(Timing.Wait.ALERT_RETRY, Duration.ofSeconds(1));
+
+    private final ClusterProcesses processes;
+    private final Set<String> real;
+    private final MovableClock clock = new MovableClock();
+
+    /** @param real the programs that stay processes, since the test pauses them, or kills them at work: {@code l1}, {@code agent-crit-local} */
+    public EmbeddedLauncher(ClusterProcesses processes, Path cluster, String... real) {
+        super(processes, cluster);
+        this.processes = processes;
+        this.real = Set.of(real);
+    }
+
+    /** The wall clock of the embedded programs. Commands and real processes keep the machine's. */
+    public MovableClock clock() {
+        return clock;
+    }
+
+    /** {@inheritDoc} With further words it is a process, since only the command reads those. */
+    @Override
+    public String server(String node, String... more) throws IOException {
+        if (real.contains(node) || more.length > 0) {
+            return super.server(node, more);
+        }
+        return embed(
+                node,
+                fatal -> {
+                    NodeConfig config = NodeConfig.load(programs().serverConfig(node));
+                    SourceAddresses.register(config.identity(), config.listen().host());
+                    return NodeServer.start(config, TIMING.withClock(clock), fatal);
+                });
+    }
+
+    @Override
+    public String agent(String name) throws IOException {
+        if (real.contains("agent-" + name)) {
+            return super.agent(name);
+        }
+        return embed(
+                "agent-" + name,
+                _ -> {
+                    AgentConfig config = AgentConfig.load(programs().agentConfig(name));
+                    SourceAddresses.register(config.identityDir(), config.listen().host());
+                    return AgentServer.start(config, clock);
+                });
+    }
+
+    private String embed(String name, EmbeddedProgram.Startup startup) throws IOException {
+        return processes.start(name, log -> new EmbeddedProgram(name, log, startup)).name();
+    }
+}
