@@ -5,6 +5,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateChangeEvent;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -42,5 +43,20 @@ final class RaftEventFanout implements RaftHostEventListener {
     @Override
     public void notLeader(UUID lineage) {
         all().forEach(t -> t.notLeader(lineage));
+    }
+
+    @Override
+    public void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {
+        all().forEach(t -> t.leaderChanged(lineage, nodeId, term));
+    }
+
+    @Override
+    public void noLeader(UUID lineage) {
+        all().forEach(t -> t.noLeader(lineage));
+    }
+
+    @Override
+    public void membersChanged(UUID lineage) {
+        all().forEach(t -> t.membersChanged(lineage));
     }
 }
