@@ -1,12 +1,12 @@
 package io.holdfast.node.state;
 
+import io.holdfast.common.Waits;
 import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.state.SeedSnapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.UUID;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
 /** Waits for conditions that are cheap to check. */
@@ -14,12 +14,7 @@ public final class Polling {
     private Polling() {}
 
     public static ConditionFactory await() {
-        return Awaitility.await()
-                .pollInSameThread()
-                .dontCatchUncaughtExceptions()
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(5))
-                .atMost(Duration.ofMinutes(1));
+        return Waits.await(Duration.ofMinutes(1));
     }
 
     /** Seeds a lineage as soon as it has a leader. */
