@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.chaos.cluster.ClusterBackend.Machine;
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -93,12 +94,8 @@ abstract class ClusterBackendContract {
         return said;
     }
 
-    private static void await(Callable<Boolean> wish) throws Exception {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        while (!wish.call()) {
-            assertThat(System.nanoTime()).as("waited in vain").isLessThan(end);
-            Thread.sleep(20);
-        }
+    private static void await(Callable<Boolean> wish) {
+        Waits.await(Duration.ofSeconds(PATIENCE_SECONDS)).until(wish);
     }
 
     @Test
