@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -213,18 +214,17 @@ class PortLimitsTest {
                         MediaAgentGrpc.newBlockingStub(channel)
                                 .withWaitForReady()
                                 .describe(DescribeRequest.getDefaultInstance());
-                ConnectivityState state = channel.getState(false);
-                for (int i = 0;
-                        i < 20 * GrpcTls.MAX_RESETS && state == ConnectivityState.READY;
-                        i++) {
+                Waits.await().until(() -> channel.getState(false) == ConnectivityState.READY);
+                // Polling the state could miss the cut, since a pending call connects again.
+                AtomicBoolean cut = new AtomicBoolean();
+                channel.notifyWhenStateChanged(ConnectivityState.READY, () -> cut.set(true));
+                for (int i = 0; i < 20 * GrpcTls.MAX_RESETS && !cut.get(); i++) {
                     var call =
                             channel.newCall(MediaAgentGrpc.getQueryMethod(), CallOptions.DEFAULT);
                     call.start(new ClientCall.Listener<>() {}, new Metadata());
                     call.cancel("rapidly", null);
-                    state = channel.getState(false);
                 }
-                Waits.await(Duration.ofSeconds(10))
-                        .until(() -> channel.getState(false) != ConnectivityState.READY);
+                Waits.await(Duration.ofSeconds(10)).untilTrue(cut);
             } finally {
                 channel.shutdownNow();
             }
