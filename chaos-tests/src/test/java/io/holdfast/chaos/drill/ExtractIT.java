@@ -3,12 +3,17 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The real command reads backups without an agent: through a node, and from a copy of a store's disk. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -62,13 +67,23 @@ class ExtractIT {
                 .contains("docs/none is not in backup");
     }
 
-    @Test
-    void bothReadersPassTheKitAndANewStore() throws Exception {
+    Stream<Path> samples() throws IOException {
+        try (Stream<Path> files = Files.list(Path.of("../standard/kit/samples").toRealPath())) {
+            List<Path> frozen = files.sorted().toList();
+            assertThat(frozen)
+                    .extracting(file -> file.getFileName().toString())
+                    .contains("whole.tar.xz", "damaged.tar.xz");
+            return Stream.concat(Stream.of(Path.of("sample")), frozen.stream());
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void bothReadersPassTheKitAndANewStore(Path sample) throws Exception {
         for (String reader :
                 List.of("$KIT/holdfast-reader", "/usr/bin/python3 $KIT/../reader.py")) {
-            assertThat(sh(0, "$KIT/check --sample sample -- " + reader)).contains("sample: passed");
-            assertThat(sh(0, "$KIT/check -- " + reader))
-                    .contains("whole.tar.xz: passed", "damaged.tar.xz: passed");
+            assertThat(sh(0, "$KIT/check --sample '" + sample + "' -- " + reader))
+                    .contains(sample.getFileName() + ": passed");
         }
     }
 
