@@ -183,7 +183,13 @@ class SnapshotMethodTest {
                                     assertThat(line)
                                             .startsWith("file: ")
                                             .contains("a file is mounted"));
-            Path back = restored(run);
+            Path back = dir.resolve("incomplete");
+            Run restore = fixture.run(fixture.restoreOrder(last, run.outcome, back).build());
+            assertThat(restore.outcome.getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+            assertThat(restore.logOf(LogLine.Level.WARNING))
+                    .singleElement()
+                    .asString()
+                    .contains("incomplete at " + top.resolve("vol/db/file"));
             assertThat(back.resolve("deep/inner/most/c")).hasContent("1");
             assertThat(back.resolve("other/c")).hasContent("1");
             assertThat(back.resolve("old/c")).hasContent("1");
