@@ -305,16 +305,12 @@ final class PgWalShipper {
     /** Advances the slot to what was stored a while ago, and sooner if that would take a quarter of its limit. */
     private void release(PgWalReceiver receiver) throws IOException {
         unreleased.add(new Stored(System.nanoTime(), tail.from()));
-        long released = 0;
-        while (!unreleased.isEmpty()
-                && (since(unreleased.getFirst().nanos(), KEPT)
-                        || wal.to() - unreleased.getFirst().position() > slot.limitBytes() / 4)) {
-            released = unreleased.removeFirst().position();
+        long released = Math.min(tail.from(), wal.to() - slot.limitBytes() / 4);
+        while (!unreleased.isEmpty() && since(unreleased.getFirst().nanos(), KEPT)) {
+            released = Math.max(released, unreleased.removeFirst().position());
         }
         if (released > 0) {
-            var _ =
-                    receiver.ask(
-                            slot.release(Math.max(released, wal.to() - slot.limitBytes() / 4)));
+            var _ = receiver.ask(slot.release(released));
         }
     }
 }
