@@ -43,6 +43,8 @@ final class AckingProcess {
         command.addAll(
                 List.of(
                         "-Xmx256m",
+                        // JDBC loads Ignite's driver from the tests' class path, which needs these.
+                        "@" + System.getProperty("holdfast.sources") + "/ops/jvm/test.options",
                         "--enable-native-access=ALL-UNNAMED",
                         "--sun-misc-unsafe-memory-access=allow",
                         "-cp",
