@@ -100,7 +100,7 @@
     <surefire.extraArgs/>
     <!-- JUnit's timeouts only interrupt. A JVM of tests that runs for this long is killed, with a thread dump; 0 for never. -->
     <fork.seconds>600</fork.seconds>
-    <!-- One JVM for each integration test, so that the time limit is one class's. ops/nightly shares one in each check. -->
+    <!-- One JVM for each integration test, so that the time limit is one class's. ops/nightly shares one among the kit's. -->
     <failsafe.reuseForks>false</failsafe.reuseForks>
     <!-- ops/nightly gives each check a folder of its own. -->
     <surefire.reports>${project.build.directory}/surefire-reports</surefire.reports>
