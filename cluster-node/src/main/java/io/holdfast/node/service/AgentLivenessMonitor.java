@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.common.OwnedThreads;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
@@ -57,8 +58,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     /** Clients without a backup whose agents have answered this node. */
     private final Set<UUID> reached = ConcurrentHashMap.newKeySet();
 
-    private final ExecutorService thread =
-            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("agent-watch").factory());
+    private final OwnedThreads thread = new OwnedThreads();
 
     /** The place of the client whose turn is next. */
     private int next;
@@ -79,7 +79,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
             Site site, Supplier<ClusterState> record, Timing timing) {
         AgentLivenessMonitor watch =
                 new AgentLivenessMonitor(site, record, NodeRpcClients::listens, timing.clock());
-        watch.thread.execute(() -> watch.run(timing.of(Timing.Wait.AGENT_PROBE)));
+        watch.thread.start("agent-watch", () -> watch.run(timing.of(Timing.Wait.AGENT_PROBE)));
         return watch;
     }
 
@@ -223,6 +223,6 @@ public final class AgentLivenessMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        thread.close();
     }
 }
