@@ -76,7 +76,7 @@ public final class JoinAdmissionService implements JoinHandler {
     private final Function<CertificateApi.AgentToCertify, String> certifier;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
-    private Predicate<UUID> isConnected = _ -> true;
+    private final Predicate<UUID> isConnected;
     private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
 
     JoinAdmissionService(
@@ -84,12 +84,14 @@ public final class JoinAdmissionService implements JoinHandler {
             TlsMaterial tls,
             Store book,
             Function<CertificateApi.AgentToCertify, String> certifier,
+            Predicate<UUID> isConnected,
             SecurityAlarmSink alarms,
             InstantSource clock) {
         this.self = self;
         this.tls = tls;
         this.book = book;
         this.certifier = certifier;
+        this.isConnected = isConnected;
         this.alarms = alarms;
         this.clock = clock;
     }
@@ -102,16 +104,14 @@ public final class JoinAdmissionService implements JoinHandler {
             Predicate<UUID> isConnected,
             SecurityAlarmSink alarms,
             InstantSource clock) {
-        JoinAdmissionService service =
-                new JoinAdmissionService(
-                        new Self(config.node(), config.site(), config.identity()),
-                        tls,
-                        node.serving().book(),
-                        node::certifyAgent,
-                        alarms,
-                        clock);
-        service.isConnected = isConnected;
-        return service;
+        return new JoinAdmissionService(
+                new Self(config.node(), config.site(), config.identity()),
+                tls,
+                node.serving().book(),
+                node::certifyAgent,
+                isConnected,
+                alarms,
+                clock);
     }
 
     private Optional<VersionedResource> stored(UUID id) {

@@ -73,6 +73,7 @@ class JoinAdmissionServiceTest {
                         }
                     },
                     _ -> "chain",
+                    _ -> true,
                     (who, _, _) -> alarms.add(who),
                     () -> now);
 

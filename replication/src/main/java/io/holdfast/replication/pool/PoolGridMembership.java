@@ -93,9 +93,9 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         running.add(() -> rebalancer.running().stream().toList());
     }
 
-    /** Takes the scrub over from its timer while this storage is in a pool. */
+    /** Runs the scrub, whose own timer must yield, while this storage is in a pool. */
     public void scrubs(StoreScrubber scrub) {
-        scrub.yieldsWhile(rebalancer::isPooled);
+
         repeats(TaskKind.SCRUB, () -> rebalancer.isPooled() ? scrub.readThrough() : OVERDUE);
         running.add(() ->
                 scrub.progress().map(now -> TaskKind.SCRUB.at(now.done(), now.total())).stream()

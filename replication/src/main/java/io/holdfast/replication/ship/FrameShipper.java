@@ -24,10 +24,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * waits until all earlier frames are durable at the peer, then commits; the peer verifies the manifest and is sent whatever it
  * reports missing. The peer's answer is authoritative; the cursor only saves offers. A new incarnation of the peer's store is
  * shipped from the start. An attacker with the peer's certificate could temporarily claim that nothing is missing or that the epoch
- * is higher, so {@linkplain #expect expected} pieces and the epoch are rechecked.
+ * is higher, so {@linkplain ShipPriorities#expected expected} pieces and the epoch are rechecked.
  *
  * <p>Every frame is verified when it is read. A damaged one is named in {@link #status}, does not hold
  * up others, and keeps the pieces that need it unshipped; both are tried again later, because a store
@@ -88,14 +85,12 @@ public final class FrameShipper implements AutoCloseable {
     private final Supplier<Epoch> epoch;
     private final Path cursorFolder;
     private final ShipOptions options;
+    private final ShipPriorities priorities;
     private final InstantSource clock;
     private final StorageTarget client;
     private final ShipProgressTracker book = new ShipProgressTracker();
     private final CatchUpMeter meter = new CatchUpMeter();
-    private volatile Supplier<List<ChunkId>> expected = List::of;
-    private volatile Supplier<Function<PieceHeader, Claim>> claims = () -> _ -> Claim.NONE;
-    private volatile Predicate<ChunkId> skipped = _ -> false;
-    private volatile BooleanSupplier revokedLately = () -> false;
+
     private volatile long bytesPerSecond = NO_LIMIT;
     private final LongSupplier nanoClock;
     private final SendPacer pacer;
@@ -150,6 +145,7 @@ public final class FrameShipper implements AutoCloseable {
             Supplier<Epoch> epoch,
             Path cursorFolder,
             ShipOptions options,
+            ShipPriorities priorities,
             InstantSource clock,
             LongSupplier nanoClock) {
         this.local = local;
@@ -157,6 +153,7 @@ public final class FrameShipper implements AutoCloseable {
         this.epoch = epoch;
         this.cursorFolder = cursorFolder;
         this.options = options;
+        this.priorities = priorities;
         this.clock = clock;
         this.nanoClock = nanoClock;
         this.pacer = new SendPacer(nanoClock.getAsLong());
@@ -164,8 +161,8 @@ public final class FrameShipper implements AutoCloseable {
         this.priority =
                 new PriorityShipper(
                         local,
-                        () -> expected.get(),
-                        () -> claims.get(),
+                        priorities.expected(),
+                        priorities.claims(),
                         options.retryDamage(),
                         nanoClock);
         this.room = new PeerSpaceBudgets(options.retryDamage(), System::nanoTime);
@@ -201,30 +198,6 @@ public final class FrameShipper implements AutoCloseable {
     /** Goes on after {@link #pause}. */
     public void resume() {
         change(() -> paused = false);
-    }
-
-    /**
-     * Sets which pieces the peer should have by now and is not known to have. Of these, it is given what it lacks, also where the
-     * cursor says that it has everything; and they overtake a long backlog ({@link PriorityShipper}). Asked for in the shipper's
-     * thread, oldest first.
-     */
-    public void expect(Supplier<List<ChunkId>> pieces) {
-        expected = pieces;
-    }
-
-    /** Sets which of all pieces go ahead of a log that does not fit at the peer. Asked anew at each look, in the shipper's thread. */
-    public void owes(Supplier<Function<PieceHeader, Claim>> pieces) {
-        claims = pieces;
-    }
-
-    /** Says when a client was revoked lately: then pieces go ahead of any long backlog. */
-    public void afterRevocation(BooleanSupplier oneWasRevoked) {
-        revokedLately = oneWasRevoked;
-    }
-
-    /** Sets which PIECE frames are not offered: the other members of a pool would not send their parts of them. */
-    public void skip(Predicate<ChunkId> pieces) {
-        skipped = pieces;
     }
 
     /** Limits the bytes of chunks and manifests that are sent per second, from now on; {@link #NO_LIMIT} ends that. */
@@ -577,12 +550,13 @@ public final class FrameShipper implements AutoCloseable {
 
         @Override
         public boolean skips(ChunkId piece) {
-            return skipped.test(piece);
+            return priorities.skipped().test(piece);
         }
 
         @Override
         public boolean mayBeAFlood(long bytes) {
-            return bytes > LONG_BACKLOG * options.inFlightBytes() && revokedLately.getAsBoolean();
+            return bytes > LONG_BACKLOG * options.inFlightBytes()
+                    && priorities.revokedLately().getAsBoolean();
         }
 
         @Override
@@ -716,7 +690,7 @@ public final class FrameShipper implements AutoCloseable {
             long now = System.nanoTime();
             if (now - expectedAt >= options.retryDamage().toNanos()) {
                 expectedAt = now;
-                sender.giveExpected(expected.get(), options.batchFrames());
+                sender.giveExpected(priorities.expected().get(), options.batchFrames());
             }
             int problems = book.problems();
             if (problems == 0) {

@@ -117,7 +117,7 @@ final class PriorityShipper {
 
     /**
      * @param expected the complete pieces that the peer is not known to have, oldest first
-     * @param claims as {@link FrameShipper#owes}
+     * @param claims as {@link ShipPriorities#claims}
      * @param look how often they are asked for
      * @param nanos the clock that turns are taken by
      */

@@ -120,6 +120,8 @@ public final class StoreScrubber implements AutoCloseable {
     private final CollectableStore store;
     private final FrameRepairer repairer;
     private final Supplier<Optional<Set<ChunkId>>> proven;
+    private final Supplier<Set<ChunkId>> excused;
+    private final BooleanSupplier yields;
     private final ScrubCheckpointFile file;
     private final Options options;
     private final InstantSource clock;
@@ -132,8 +134,6 @@ public final class StoreScrubber implements AutoCloseable {
     /** Held during a round. */
     private final ReentrantLock working = new ReentrantLock();
 
-    private volatile BooleanSupplier yields = () -> false;
-
     // Written in rounds alone.
     private volatile ScrubCheckpointFile.Mark mark;
     private volatile long gone;
@@ -141,8 +141,6 @@ public final class StoreScrubber implements AutoCloseable {
     private volatile Map<ChunkId, String> lost = Map.of();
     private volatile Optional<String> noRoom = Optional.empty();
     private volatile Optional<String> excusedNoRoom = Optional.empty();
-
-    private volatile Supplier<Set<ChunkId>> excused = Set::of;
 
     // Of the rounds alone.
     private final Map<ChunkId, String> putOff = new LinkedHashMap<>();
@@ -157,18 +155,24 @@ public final class StoreScrubber implements AutoCloseable {
      *
      * @param proven PIECE frames that the cluster state says this store has durably, now; empty while the cluster state is not
      *     known
+     * @param excused PIECE frames that are fetched like all, and for which it is no damage to have no space
+     * @param yields whether the timer is to do nothing, because somebody else calls {@link #readThrough}
      * @param folder where it is noted how far the reading is
      */
     public StoreScrubber(
             CollectableStore store,
             FrameRepairer repairer,
             Supplier<Optional<Set<ChunkId>>> proven,
+            Supplier<Set<ChunkId>> excused,
+            BooleanSupplier yields,
             Path folder,
             Options options,
             InstantSource clock) {
         this.store = store;
         this.repairer = repairer;
         this.proven = proven;
+        this.excused = excused;
+        this.yields = yields;
         this.file = ScrubCheckpointFile.of(folder, store.incarnation());
         this.options = options;
         this.clock = clock;
@@ -176,19 +180,9 @@ public final class StoreScrubber implements AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
     }
 
-    /** Names PIECE frames that are fetched like all, and for which it is no damage to have no space. */
-    public void excuses(Supplier<Set<ChunkId>> pieces) {
-        excused = pieces;
-    }
-
-    /** As {@link Report#noRoom}, of the pieces that it {@link #excuses}. */
+    /** As {@link Report#noRoom}, of the excused pieces. */
     public Optional<String> excusedNoRoom() {
         return excusedNoRoom;
-    }
-
-    /** Says when its timer is to do nothing, because somebody else calls {@link #readThrough}. */
-    public void yieldsWhile(BooleanSupplier othersRunIt) {
-        yields = othersRunIt;
     }
 
     /** Of the reading that is in progress. */

@@ -10,6 +10,7 @@ import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.common.Waits;
 import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.replication.ship.ShipPriorities;
 import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.storage.client.PoolClient;
@@ -289,6 +290,7 @@ class PoolFreeSpaceTest {
                         () -> TestPool.ONE,
                         Files.createDirectories(folder.resolve("cursor")),
                         ShipOptions.DEFAULT,
+                        ShipPriorities.expecting(List::of),
                         InstantSource.system(),
                         System::nanoTime)) {
             shipper.start();

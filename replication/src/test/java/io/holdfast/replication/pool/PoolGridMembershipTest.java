@@ -129,6 +129,8 @@ class PoolGridMembershipTest {
                                     (_, _) -> {},
                                     _ -> FrameRepairer.Budget.unlimited(member.store)),
                             () -> Optional.of(Set.of()),
+                            Set::of,
+                            member.leveller::isPooled,
                             folder,
                             StoreScrubber.Options.DEFAULT,
                             InstantSource.system());

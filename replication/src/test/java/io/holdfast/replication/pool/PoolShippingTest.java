@@ -18,6 +18,7 @@ import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.common.Waits;
 import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.replication.ship.ShipPriorities;
 import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
@@ -115,9 +116,9 @@ class PoolShippingTest implements ClientInterceptor {
                             () -> TestPool.ONE,
                             Files.createDirectories(folder.resolve("cursor")),
                             options,
+                            ShipPriorities.expecting(() -> List.copyOf(thiefs)),
                             InstantSource.system(),
                             System::nanoTime)) {
-                shipper.expect(() -> List.copyOf(thiefs));
                 shipper.start();
 
                 Waits.await().until(() -> pool.at("a").store.holds(victims) && begun.get() > 0);

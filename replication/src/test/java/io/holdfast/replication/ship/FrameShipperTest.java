@@ -142,10 +142,15 @@ class FrameShipperTest {
     }
 
     private FrameShipper shipper(ChunkStore from, Supplier<Epoch> now) {
-        return shipper(from, now, System::nanoTime);
+        return shipper(from, now, System::nanoTime, List.of());
     }
 
-    private FrameShipper shipper(ChunkStore from, Supplier<Epoch> now, LongSupplier nanoClock) {
+    private FrameShipper expecting(List<ChunkId> pieces) {
+        return shipper(local, epoch::get, System::nanoTime, pieces);
+    }
+
+    private FrameShipper shipper(
+            ChunkStore from, Supplier<Epoch> now, LongSupplier nanoClock, List<ChunkId> expected) {
         FrameShipper shipper =
                 new FrameShipper(
                         from,
@@ -155,6 +160,7 @@ class FrameShipperTest {
                         now,
                         folder.resolve("cursors"),
                         options,
+                        ShipPriorities.expecting(() -> expected),
                         InstantSource.system(),
                         nanoClock);
         open.add(shipper);
@@ -196,7 +202,7 @@ class FrameShipperTest {
         AtomicLong nanos = new AtomicLong();
         TestFrames.Piece piece = TestFrames.piece(1, 10, 20_000);
         ChunkId header = commit(local, piece);
-        FrameShipper shipper = shipper(local, epoch::get, nanos::get);
+        FrameShipper shipper = shipper(local, epoch::get, nanos::get, List.of());
         shipper.limit(piece.chunks().getFirst().length / 10);
         shipper.start();
         for (int sent = 1; sent <= 3; sent++) {
@@ -498,8 +504,7 @@ class FrameShipperTest {
     void whatAFalsePeerSaidItHadIsGivenToTheRightOne() throws Exception {
         answersInItsPlace(new MemoryChunkStore(peer.incarnation()));
         ChunkId header = commit(local, TestFrames.piece(1, 5, 1_000));
-        FrameShipper shipper = shipper(local);
-        shipper.expect(() -> List.of(header));
+        FrameShipper shipper = expecting(List.of(header));
         shipper.start();
         await("taken", () -> committed(shipper) == 1);
         awaitCaughtUp(shipper);
@@ -619,9 +624,7 @@ class FrameShipperTest {
     private FrameShipper counting(ChunkId... expected) {
         options = options(Duration.ofMinutes(5));
         AtomicLong nanos = new AtomicLong(System.nanoTime());
-        FrameShipper shipper = shipper(local, epoch::get, () -> nanos.addAndGet(1_000_000));
-        shipper.expect(() -> List.of(expected));
-        return shipper;
+        return shipper(local, epoch::get, () -> nanos.addAndGet(1_000_000), List.of(expected));
     }
 
     /** The flood has room at its own site, and is larger than the other site's disk. */
@@ -630,8 +633,7 @@ class FrameShipperTest {
         peer.onDiskOf(20_000_000);
         ChunkId flood = commit(local, TestFrames.ofAnother(1, 1_500, 20_000));
         List<ChunkId> expected = new CopyOnWriteArrayList<>(List.of(flood));
-        FrameShipper shipper = shipper(local);
-        shipper.expect(() -> expected);
+        FrameShipper shipper = expecting(expected);
         shipper.start();
         await("the flood's end", () -> shipper.status().lastError().contains("No space left"));
 
@@ -653,8 +655,7 @@ class FrameShipperTest {
         peer.onDiskOf(4_000_000);
         answersInItsPlace(new MemoryChunkStore(peer.incarnation()));
         ChunkId flood = commit(local, TestFrames.ofAnother(1, 300, 20_000));
-        FrameShipper shipper = shipper(local);
-        shipper.expect(() -> List.of(flood));
+        FrameShipper shipper = expecting(List.of(flood));
         shipper.start();
         await("taken", () -> committed(shipper) == 1);
         awaitCaughtUp(shipper);

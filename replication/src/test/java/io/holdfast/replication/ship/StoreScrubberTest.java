@@ -76,6 +76,8 @@ class StoreScrubberTest {
                         new FrameRepairer(
                                 here, this::fetch, _ -> FrameRepairer.Budget.unlimited(here)),
                         () -> Optional.of(Set.of(header)),
+                        Set::of,
+                        () -> false,
                         folder.resolve("marks"),
                         FAST,
                         () -> Instant.now().plus(ahead))
@@ -193,6 +195,8 @@ class StoreScrubberTest {
                         new FrameRepairer(
                                 here, this::fetch, _ -> FrameRepairer.Budget.unlimited(here)),
                         Optional::empty,
+                        Set::of,
+                        () -> false,
                         marks,
                         paid,
                         clock);
@@ -222,6 +226,8 @@ class StoreScrubberTest {
                                         this::fetch,
                                         _ -> FrameRepairer.Budget.unlimited(here)),
                                 () -> Optional.of(Set.of(header)),
+                                Set::of,
+                                () -> false,
                                 folder.resolve("marks"),
                                 FAST,
                                 later)

@@ -70,6 +70,8 @@ public final class StoreRepairService implements AutoCloseable {
                                                 .map(pieces ->
                                                         Sets.difference(
                                                                 pieces, member.givenUp().keySet())),
+                        member::unendable,
+                        rebalancer::isPooled,
                         folder,
                         store.bucket()
                                 .map(bucket ->
@@ -77,7 +79,7 @@ public final class StoreRepairService implements AutoCloseable {
                                                 bucket.settings().scrub()))
                                 .orElse(StoreScrubber.Options.DEFAULT),
                         clock);
-        scrub.excuses(member::unendable);
+
         member.grid().scrubs(scrub);
         this.verifier =
                 new StoreVerifier(

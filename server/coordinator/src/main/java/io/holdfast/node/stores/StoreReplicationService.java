@@ -21,6 +21,7 @@ import io.holdfast.replication.ship.RemotePoolIncarnation;
 import io.holdfast.replication.ship.RemoteRepairSource;
 import io.holdfast.replication.ship.ShipFlow;
 import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.replication.ship.ShipPriorities;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.site.NodeDescription;
@@ -222,21 +223,20 @@ public final class StoreReplicationService implements AutoCloseable {
                                         member -> client.apply(member.endpoint()),
                                         new RemotePoolIncarnation(folder)))
                         .orElseGet(() -> client.apply(to.storage()));
-        FrameShipper made =
-                new FrameShipper(
-                        store.orElseThrow(),
-                        to.storage().toString(),
-                        storage,
-                        epoch,
-                        folder,
-                        options,
-                        clock,
-                        System::nanoTime);
-        made.expect(() -> unprotected(log.state(), to.storage(), site.peer()));
-        made.owes(() -> claims(log.state(), site.peer()));
-        made.skip(this::hasExpiredThere);
-        made.afterRevocation(() -> !revokedLately(log.state(), clock.instant()).isEmpty());
-        return made;
+        return new FrameShipper(
+                store.orElseThrow(),
+                to.storage().toString(),
+                storage,
+                epoch,
+                folder,
+                options,
+                new ShipPriorities(
+                        () -> unprotected(log.state(), to.storage(), site.peer()),
+                        () -> claims(log.state(), site.peer()),
+                        this::hasExpiredThere,
+                        () -> !revokedLately(log.state(), clock.instant()).isEmpty()),
+                clock,
+                System::nanoTime);
     }
 
     private StorageClient dial(Endpoint at) {

@@ -20,6 +20,7 @@ import io.holdfast.node.state.Polling;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.replication.ship.ShipPriorities;
 import io.holdfast.replication.ship.StoreScrubber;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -159,6 +160,7 @@ class FloodBeforeFailbackTest {
                         Set.of(PeerIdentity.STORAGE));
         open.add(channel::shutdownNow);
         Duration soon = Duration.ofMillis(100);
+        Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
         FrameShipper shipper =
                 new FrameShipper(
                         other,
@@ -180,14 +182,18 @@ class FloodBeforeFailbackTest {
                                 soon,
                                 soon,
                                 Duration.ofMinutes(5)),
+                        new ShipPriorities(
+                                () ->
+                                        StoreReplicationService.unprotected(
+                                                cluster.state(), storage, site),
+                                () -> StoreReplicationService.claims(cluster.state(), site),
+                                _ -> false,
+                                () ->
+                                        !StoreReplicationService.revokedLately(cluster.state(), now)
+                                                .isEmpty()),
                         InstantSource.system(),
                         System::nanoTime);
         open.add(shipper);
-        shipper.expect(() -> StoreReplicationService.unprotected(cluster.state(), storage, site));
-        shipper.owes(() -> StoreReplicationService.claims(cluster.state(), site));
-        Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
-        shipper.afterRevocation(
-                () -> !StoreReplicationService.revokedLately(cluster.state(), now).isEmpty());
         return shipper.start();
     }
 
@@ -204,6 +210,8 @@ class FloodBeforeFailbackTest {
                         resource -> FreeSpace.of(store.usage(), resource),
                         System::nanoTime,
                         Instant.EPOCH);
+        PieceStatusLookup words =
+                new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
         StoreScrubber scrub =
                 new StoreScrubber(
                         store,
@@ -212,6 +220,8 @@ class FloodBeforeFailbackTest {
                                 far,
                                 piece -> budgets.of(piece.record().client().toString())),
                         () -> StoreRepairService.proven(cluster.state(), storage, site),
+                        () -> words.unendable(cluster.state(), Instant.now()),
+                        () -> false,
                         folder.resolve("marks"),
                         new StoreScrubber.Options(
                                 Duration.ofDays(30),
@@ -220,9 +230,6 @@ class FloodBeforeFailbackTest {
                                 Duration.ofMillis(200),
                                 true),
                         InstantSource.system());
-        PieceStatusLookup words =
-                new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
-        scrub.excuses(() -> words.unendable(cluster.state(), Instant.now()));
         open.add(scrub);
         return scrub.start();
     }
