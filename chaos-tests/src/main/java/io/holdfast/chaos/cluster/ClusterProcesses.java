@@ -18,7 +18,8 @@ import java.util.concurrent.TimeUnit;
  * #release released}. Thread-safe.
  */
 public final class ClusterProcesses implements AutoCloseable {
-    private static final long END_SECONDS = 10;
+    /** Also covers the orderly stop of a program that a test runs in its own JVM. */
+    private static final long END_SECONDS = 60;
 
     private final Path logs;
     private final Map<String, Running> running = new LinkedHashMap<>();

@@ -6,11 +6,6 @@ import java.io.IOException;
 public final class ProcessSignals {
     private ProcessSignals() {}
 
-    /** SIGKILL: the process ends now and writes nothing more. */
-    public static void kill(long pid) throws IOException {
-        send("KILL", pid);
-    }
-
     /** SIGSTOP: the process stands still; its sockets stay open. */
     public static void pause(long pid) throws IOException {
         send("STOP", pid);

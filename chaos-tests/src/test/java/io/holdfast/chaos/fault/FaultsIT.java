@@ -81,7 +81,7 @@ class FaultsIT {
             Waits.await(Duration.ofSeconds(1)).until(() -> state(sleep) == 'T');
             ProcessSignals.resume(sleep.pid());
             Waits.await(Duration.ofSeconds(1)).until(() -> state(sleep) != 'T');
-            ProcessSignals.kill(sleep.pid());
+            sleep.destroyForcibly();
             assertThat(sleep.waitFor()).isEqualTo(128 + 9);
         } finally {
             sleep.destroyForcibly();

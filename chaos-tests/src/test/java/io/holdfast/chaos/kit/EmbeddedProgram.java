@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,13 +82,6 @@ final class EmbeddedProgram extends Process {
     @Override
     public void destroy() {
         stop.complete(EXIT_STOPPED);
-    }
-
-    /** Returns once it has stopped, as a killed process writes nothing more. */
-    @Override
-    public Process destroyForcibly() {
-        destroy();
-        return onExit().orTimeout(2, TimeUnit.MINUTES).join();
     }
 
     @Override
