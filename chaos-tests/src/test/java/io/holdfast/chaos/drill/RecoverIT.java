@@ -89,7 +89,8 @@ class RecoverIT {
 
     @Test
     void oneSiteComesBackFromItsStore() throws Exception {
-        try (SmallCluster cluster = SmallCluster.oneSite()) {
+        // Only a real process has a log of its own.
+        try (SmallCluster cluster = SmallCluster.oneSite("agent-crit-local")) {
             CliDriver holdfast = cluster.holdfast;
             TreeDigest tree = TreeDigest.of(cluster.source);
             UUID held = cluster.backup();

@@ -43,8 +43,10 @@ class SitesIT {
 
             start(c, "witness", "127.87.3.9", "w1");
             c.await(
-                    () -> String.join("\n", c.processes.tail("l1", 200)),
-                    log -> log.contains("Adopted as voters"));
+                    () -> c.processes.tail("l1", Integer.MAX_VALUE),
+                    log ->
+                            log.stream()
+                                    .anyMatch(line -> line.matches(".*Adopted as voters.*w1.*")));
             c.backup();
             assertThat(awaitSync(c, "local").epoch()).as("nothing has stopped").isEqualTo(epoch);
             assertThat(remove(c, "dr").err()).contains("holdfast site remove witness");

@@ -73,8 +73,8 @@ final class SmallCluster implements AutoCloseable {
     }
 
     /** Only the local site runs, and the MBR lists no other one. */
-    static SmallCluster oneSite() throws Exception {
-        return new SmallCluster(LOCAL_NET, DR_NET, _ -> {}, false);
+    static SmallCluster oneSite(String... real) throws Exception {
+        return new SmallCluster(LOCAL_NET, DR_NET, _ -> {}, false, real);
     }
 
     /** At the example addresses, which this machine must have: 10.10.11.x, and 10.50.4.x at DR. */
