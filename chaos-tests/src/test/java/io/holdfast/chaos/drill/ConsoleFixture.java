@@ -30,6 +30,7 @@ abstract class ConsoleFixture {
     ClusterProcesses processes;
     Installation installation;
     Chromium browser;
+    private EmbeddedLauncher launch;
 
     /** Makes a walk, on which no page may have a fault. */
     @SuppressWarnings("AssignmentExpression") // subclasses use the resources through fields
@@ -38,6 +39,7 @@ abstract class ConsoleFixture {
         try (var _ = browser = new Chromium();
                 var _ = installation = new Installation(temp);
                 var _ = processes = new ClusterProcesses(temp.resolve("logs"), () -> {})) {
+            launch = new EmbeddedLauncher(processes, temp.resolve("cluster"));
             try {
                 walk.execute();
                 assertThat(browser.faults).isEmpty();
@@ -109,12 +111,12 @@ abstract class ConsoleFixture {
     }
 
     void start(String node) throws IOException {
-        new EmbeddedLauncher(processes, temp.resolve("cluster")).server(node);
+        launch.server(node);
     }
 
     /** Starts the agent at a client's local site, as {@code agent-CLIENT-local}. */
     void startAgent(String client) throws IOException {
-        new EmbeddedLauncher(processes, temp.resolve("cluster")).agent(client + "-local");
+        launch.agent(client + "-local");
     }
 
     void awaitServed(String address, String words) {

@@ -56,7 +56,8 @@ class EnrolmentIT {
         home = installation.home;
         done("init " + local + " --name acme --local 127.61.1.1" + passphrase);
         context = local.resolve("operator/context.json");
-        start(local, "l1");
+        EmbeddedLauncher launch = new EmbeddedLauncher(processes, local);
+        launch.server("l1");
         await("key list", "main-key");
         join(ask("operator add old" + passphrase), temp.resolve("old"));
 
@@ -65,7 +66,7 @@ class EnrolmentIT {
         JsonNode d1 = ask("node enrol d1" + passphrase);
         assertThat(say(joining(lost, dr)).err()).contains("replaced");
         join(d1, dr);
-        start(dr, "d1");
+        launch.in(dr).server("d1");
         await("status", "\"SYNC\"");
 
         // A changed program is not run, and costs no token; then the line works, once.
@@ -140,10 +141,6 @@ class EnrolmentIT {
         join(ask("node enrol d1" + passphrase), dr);
         assertThat(Files.readString(key)).isNotEqualTo(before);
         assertThat(dr.resolve("nodes/d1/data/role.json")).content().contains("ACTIVE");
-    }
-
-    private void start(Path cluster, String node) throws IOException {
-        new EmbeddedLauncher(processes, cluster).server(node);
     }
 
     private String paste(JsonNode invited, String machine, int exit) throws Exception {

@@ -23,15 +23,30 @@ public final class EmbeddedLauncher extends ProgramLauncher {
                     .with(Timing.Wait.NO_LEADER_ALERT, Duration.ofSeconds(8))
                     .with(Timing.Wait.ALERT_RETRY, Duration.ofSeconds(1));
 
+    static {
+        DerivedKeyCache.install();
+    }
+
     private final ClusterProcesses processes;
     private final Set<String> real;
-    private final MovableClock clock = new MovableClock();
+    private final MovableClock clock;
 
     /** @param real the programs that stay processes, since the test pauses them, or kills them at work: {@code l1}, {@code agent-crit-local} */
     public EmbeddedLauncher(ClusterProcesses processes, Path cluster, String... real) {
+        this(processes, cluster, Set.of(real), new MovableClock());
+    }
+
+    private EmbeddedLauncher(
+            ClusterProcesses processes, Path cluster, Set<String> real, MovableClock clock) {
         super(processes, cluster);
         this.processes = processes;
-        this.real = Set.of(real);
+        this.real = real;
+        this.clock = clock;
+    }
+
+    /** For programs of the same cluster that have joined into another folder. They share the clock. */
+    public EmbeddedLauncher in(Path folder) {
+        return new EmbeddedLauncher(processes, folder, real, clock);
     }
 
     /** The wall clock of the embedded programs. Commands and real processes keep the machine's. */

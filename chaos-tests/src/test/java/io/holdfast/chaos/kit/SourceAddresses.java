@@ -1,22 +1,14 @@
 package io.holdfast.chaos.kit;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.grpc.Attributes;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.holdfast.chaos.fault.LoopbackPartition;
 import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.TlsMaterial;
-import java.io.InputStream;
-import java.lang.classfile.ClassFile;
-import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
-import java.lang.classfile.CodeTransform;
-import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
-import java.lang.instrument.ClassDefinition;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,13 +18,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
-import net.bytebuddy.agent.ByteBuddyAgent;
 
 /**
  * Makes each embedded program connect from its own address, as it would on a machine of its own. On loopback all would connect
- * from 127.0.0.1, and no packet filter could tell the sites apart. It rewrites bytecode, so that the product needs no test switch.
+ * from 127.0.0.1, and no packet filter could tell the sites apart.
  */
 public final class SourceAddresses {
     /** By the parent of a program's identity folders. */
@@ -57,35 +47,21 @@ public final class SourceAddresses {
     private static void hook(
             Class<?> type, String method, String factory, UnaryOperator<CodeBuilder> loadTls)
             throws Exception {
-        AtomicInteger hooks = new AtomicInteger();
-        CodeTransform transform =
-                (code, element) -> {
-                    code.with(element);
-                    if (element instanceof InvokeInstruction call
-                            && call.name().equalsString(factory)) {
-                        ClassDesc builder = call.typeSymbol().returnType();
-                        loadTls.apply(code)
-                                .invokestatic(
-                                        ClassDesc.of(SourceAddresses.class.getName()),
-                                        "bind",
-                                        MethodTypeDesc.of(
-                                                builder,
-                                                builder,
-                                                ClassDesc.of(TlsMaterial.class.getName())));
-                        hooks.incrementAndGet();
-                    }
-                };
-        try (InputStream in = type.getResourceAsStream(type.getSimpleName() + ".class")) {
-            byte[] bytes =
-                    ClassFile.of()
-                            .transformClass(
-                                    ClassFile.of().parse(in.readAllBytes()),
-                                    ClassTransform.transformingMethodBodies(
-                                            model -> model.methodName().equalsString(method),
-                                            transform));
-            assertThat(hooks).as("calls of %s in %s", factory, method).hasValue(1);
-            ByteBuddyAgent.install().redefineClasses(new ClassDefinition(type, bytes));
-        }
+        CallRewriter.replace(
+                type,
+                method,
+                factory,
+                (code, call) -> {
+                    ClassDesc builder = call.typeSymbol().returnType();
+                    loadTls.apply(code.with(call))
+                            .invokestatic(
+                                    ClassDesc.of(SourceAddresses.class.getName()),
+                                    "bind",
+                                    MethodTypeDesc.of(
+                                            builder,
+                                            builder,
+                                            ClassDesc.of(TlsMaterial.class.getName())));
+                });
     }
 
     /** Hook for gRPC. */
