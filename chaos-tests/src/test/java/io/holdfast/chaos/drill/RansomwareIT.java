@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 class RansomwareIT extends ConsoleFixture {
     private static final String NODE = "127.66.6.1";
 
-    /** Text, pictures, archives and class files. */
+    /** Text, pictures, archives and class files: a fixed copy of the manual and of the module {@code standard}. */
     private static final String OFFICE =
-            "cp -r $CHECKOUT/{docs,standard/src,standard/target/classes} .; zip -qr docs.zip docs";
+            "tar -xf $CHECKOUT/chaos-tests/src/test/resources/office.tar.zst; zip -qr docs.zip docs";
 
     private final List<String> wrongVerdicts = new ArrayList<>();
 
