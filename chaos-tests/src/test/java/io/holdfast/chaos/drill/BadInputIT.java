@@ -19,6 +19,7 @@ import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.common.Waits;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.StatusView;
@@ -48,6 +49,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -125,18 +127,13 @@ class BadInputIT {
 
     /** Waits for another cluster on this machine to end; skips the class when it does not. */
     private static void awaitFreeAddresses(DrillTopology topology) throws Exception {
-        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(ADDRESSES_SECONDS);
-        String taken = taken(topology);
-        while (!taken.isEmpty() && System.nanoTime() < until) {
-            Thread.sleep(1000);
-            taken = taken(topology);
-        }
-        String reason = taken;
         FaultAssumptions.orSkip(() -> {
-            if (!reason.isEmpty()) {
-                throw new FaultUnavailable(reason);
+            try {
+                return Waits.await(Duration.ofSeconds(ADDRESSES_SECONDS))
+                        .until(() -> taken(topology), String::isEmpty);
+            } catch (ConditionTimeoutException e) {
+                throw new FaultUnavailable(taken(topology));
             }
-            return topology;
         });
     }
 

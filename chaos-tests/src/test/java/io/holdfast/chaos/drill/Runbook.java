@@ -3,10 +3,12 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.CliDriver.Result;
+import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.node.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,7 +16,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -103,27 +104,28 @@ final class Runbook {
     }
 
     private void follow(Step step) throws Exception {
-        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+
         String command =
                 step.command().equals("LINE") ? toPaste.removeFirst() : filled(step.command());
-        while (true) {
-            Result said = keyboard.type(filled(step.machine()), command);
-            String printed = said.err() + said.out();
-            String told = "%s: %s -> %d%n%s".formatted(step.place(), command, said.exit(), printed);
-            boolean done =
-                    said.exit() == ExitCode.DONE
-                            || (said.exit() == ExitCode.NEEDS
-                                    && command.startsWith("holdfast status"));
-            if (done && step.prints().stream().allMatch(line -> isIn(line, printed))) {
-                System.out.println(told);
-                TO_PASTE.matcher(printed).results().forEach(line -> toPaste.add(line.group(1)));
-                return;
-            }
-            if (!step.repeated() || System.nanoTime() - end > 0) {
-                throw new AssertionError(told + "The page promises success, and " + step.prints());
-            }
-            Thread.sleep(1_000);
+        if (step.repeated()) {
+            ClusterWaits.atMost(Duration.ofMinutes(2)).untilAsserted(() -> type(step, command));
+        } else {
+            type(step, command);
         }
+    }
+
+    private void type(Step step, String command) throws Exception {
+        Result said = keyboard.type(filled(step.machine()), command);
+        String printed = said.err() + said.out();
+        String told = "%s: %s -> %d%n%s".formatted(step.place(), command, said.exit(), printed);
+        boolean done =
+                said.exit() == ExitCode.DONE
+                        || (said.exit() == ExitCode.NEEDS && command.startsWith("holdfast status"));
+        if (!done || !step.prints().stream().allMatch(line -> isIn(line, printed))) {
+            throw new AssertionError(told + "The page promises success, and " + step.prints());
+        }
+        System.out.println(told);
+        TO_PASTE.matcher(printed).results().forEach(line -> toPaste.add(line.group(1)));
     }
 
     /** Whether a line of the page was printed; then its ID is known. */

@@ -8,6 +8,7 @@ import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
 import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.node.api.StatusView;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -73,9 +74,7 @@ class SixNodesIT {
         fixture.backend.pause(List.of(paused));
         long since = System.nanoTime();
         assertThat(anotherThan(paused)).startsWith("l");
-        while (System.nanoTime() - since < 5_000_000_000L) {
-            Thread.sleep(50);
-        }
+        Thread.sleep(Duration.ofSeconds(5).minusNanos(System.nanoTime() - since));
         fixture.backend.resume(List.of(paused));
         fixture.awaitWell("local");
         assertThat(fixture.backend.endings(paused)).as("it was short enough to live").isEmpty();
@@ -95,9 +94,7 @@ class SixNodesIT {
         fixture.backend.pause(List.of(paused));
         long since = System.nanoTime();
         anotherThan(paused);
-        while (System.nanoTime() - since < 70_000_000_000L) {
-            Thread.sleep(100);
-        }
+        Thread.sleep(Duration.ofSeconds(70).minusNanos(System.nanoTime() - since));
         fixture.backend.resume(List.of(paused));
         List<ProgramExit> endings =
                 fixture.await(
