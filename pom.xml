@@ -346,7 +346,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${surefire.extraArgs}</argLine>
+            <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow "@${holdfast.sources}/ops/jvm/test.options" ${surefire.extraArgs}</argLine>
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <reportsDirectory>${failsafe.reports}</reportsDirectory>
             <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>

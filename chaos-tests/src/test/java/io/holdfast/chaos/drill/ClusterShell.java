@@ -22,6 +22,8 @@ final class ClusterShell {
                         .redirectOutput(printed.toFile());
         Map<String, String> environment = shell.environment();
         environment.remove("JAVA_TOOL_OPTIONS");
+        // With so little data, a third of a command's time would go to the optimising compiler.
+        environment.put("HOLDFAST_JAVA_OPTS", "@" + home.resolve("ops/jvm/test.options"));
         environment.put("PATH", home + ":" + environment.get("PATH"));
         environment.put("KIT", home.resolve("standard/kit").toString());
         environment.put("S", cluster.source.toString());
