@@ -325,6 +325,7 @@
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <reportsDirectory>${surefire.reports}</reportsDirectory>
             <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>
+            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
@@ -352,6 +353,7 @@
             <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>
             <reuseForks>${failsafe.reuseForks}</reuseForks>
             <summaryFile>${failsafe.reports}/failsafe-summary.xml</summaryFile>
+            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
