@@ -7,6 +7,8 @@ import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeStoreBinding;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -98,7 +100,10 @@ class PoolRebuildIT {
 
             UUID oldStore = FolderChunkStore.findIncarnation(c.launch.store("l5")).orElseThrow();
             Files.move(c.launch.store("l5"), c.folder.resolve("old-store"));
-            c.launch.server("l5", "--new-store", oldStore.toString());
+            // What --new-store does, which StorageLossIT passes to a real process.
+            new NodeStoreBinding(NodeConfig.load(c.launch.programs().serverConfig("l5")))
+                    .giveUp(oldStore);
+            c.launch.server("l5");
             c.await(
                     c.holdfast::pools,
                     pools -> pools.getFirst().isSteadyWith(Set.of("l1", "l4", "l5")));
