@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Command lines where nothing is built. */
 class ProgramCommandLinesTest {
-    private final String home = System.getProperty("holdfast.home", "");
+    private final String home = System.getProperty("holdfast.home");
     @TempDir Path cluster;
 
     @BeforeEach
@@ -22,7 +22,7 @@ class ProgramCommandLinesTest {
 
     @AfterEach
     void asItWas() {
-        System.setProperty("holdfast.home", home);
+        System.getProperties().compute("holdfast.home", (_, _) -> home);
     }
 
     @Test
