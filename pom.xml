@@ -325,7 +325,6 @@
             <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <reportsDirectory>${surefire.reports}</reportsDirectory>
             <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>
-            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
@@ -333,6 +332,7 @@
               <configurationParameters>
                 junit.jupiter.execution.timeout.default = 5 m
                 junit.jupiter.execution.timeout.threaddump.enabled = true
+                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$ClassName
               </configurationParameters>
             </properties>
             <includes>
@@ -353,7 +353,6 @@
             <forkedProcessTimeoutInSeconds>${fork.seconds}</forkedProcessTimeoutInSeconds>
             <reuseForks>${failsafe.reuseForks}</reuseForks>
             <summaryFile>${failsafe.reports}/failsafe-summary.xml</summaryFile>
-            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
@@ -361,6 +360,7 @@
               <configurationParameters>
                 junit.jupiter.execution.timeout.default = 15 m
                 junit.jupiter.execution.timeout.threaddump.enabled = true
+                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$ClassName
               </configurationParameters>
             </properties>
           </configuration>
