@@ -41,6 +41,21 @@ class NightlyTest {
     }
 
     @Test
+    void chaosRunsAndDrillsRunAlone() throws Exception {
+        run(
+                0,
+                """
+                printf 'chaos-pool 1 1 docs\\ndrill-short 1 1 docs\\n' >>ops/checks.txt
+                printf '#!/bin/sh\\necho begin >>target/begun; sleep 1; echo end >>target/begun\\n' >ops/chaos; chmod +x ops/chaos
+                ln -s chaos ops/unshare; PATH=$PWD/ops:$PATH ops/nightly
+                """);
+
+        assertThat(Files.readAllLines(checkout.resolve("target/begun")))
+                .startsWith("begin", "end", "begin", "end")
+                .contains("a", "b");
+    }
+
+    @Test
     void anInterruptedRunResumes() throws Exception {
         interruptAfter("true");
 
