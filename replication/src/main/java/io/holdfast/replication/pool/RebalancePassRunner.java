@@ -149,9 +149,7 @@ final class RebalancePassRunner {
                 || !pool.leaving().isEmpty()
                 || System.nanoTime() - provenAt > PROVE_EVERY.toNanos()) {
             provenAt = System.nanoTime();
-            proven =
-                    Sets.difference(
-                            parting ? record.stored() : record.proven(), record.unendable());
+            proven = required(parting);
         }
         // In this order: who is quiet has part in no piece that is not listed afterwards.
         Map<String, PoolSyncStatus> leavers =
@@ -215,6 +213,10 @@ final class RebalancePassRunner {
             }
         }
         if (!gone.isEmpty()) {
+            // A backup that has expired since the pass began was not fetched, and is not lost.
+            gone.retainAll(required(parting));
+        }
+        if (!gone.isEmpty()) {
             BrokenBackups backups = record.backupsOf(gone);
             return RebalanceResult.failed(
                     mark,
@@ -242,6 +244,11 @@ final class RebalancePassRunner {
                 damage,
                 "",
                 failed.told(everybody, leaverAnswers));
+    }
+
+    /** The pieces that the cluster state now requires this member to have. */
+    private Set<ChunkId> required(boolean parting) {
+        return Sets.difference(parting ? record.stored() : record.proven(), record.unendable());
     }
 
     /** Pieces that this member has, and of which it may lack nodes. */

@@ -87,6 +87,23 @@ class PoolFaultTest {
     }
 
     @Test
+    void aBackupThatExpiresDuringAPassIsNotReportedAsLost() throws IOException {
+        pool.stored.add(pool.backUp(piece));
+        pool.wish("b");
+        pool.at("b").beforeDial =
+                () -> {
+                    pool.expired.addAll(pool.stored);
+                    pool.stored.clear();
+                };
+
+        boolean complete = pool.at("b").leveller.pass();
+
+        assertThat(pool.expired).hasSize(1);
+        assertThat(pool.at("b").leveller.sentences()).isEmpty();
+        assertThat(complete).isTrue();
+    }
+
+    @Test
     void aSilentMemberIsNotRemovedWithABackupTakenWhileLeaving() throws IOException {
         become("a", "b");
         pool.at("b").kill();

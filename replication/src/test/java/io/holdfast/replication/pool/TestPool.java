@@ -158,6 +158,9 @@ final class TestPool implements AutoCloseable {
         /** What a test has added to its leveller's time. */
         volatile Duration skipped = Duration.ZERO;
 
+        /** Runs before its rebalancer calls another member. */
+        volatile Runnable beforeDial = () -> {};
+
         private int port;
 
         Member(String node) {
@@ -189,9 +192,11 @@ final class TestPool implements AutoCloseable {
                             node,
                             sized,
                             this,
-                            other ->
-                                    new PoolMemberClient(
-                                            channel(PeerIdentity.STORAGE, node, other), CONTEXTS),
+                            other -> {
+                                beforeDial.run();
+                                return new PoolMemberClient(
+                                        channel(PeerIdentity.STORAGE, node, other), CONTEXTS);
+                            },
                             TestPool.this::fromOtherSite,
                             service::writers,
                             InstantSource.system(),
