@@ -150,6 +150,7 @@ class CommandTest {
 
     @BeforeEach
     void clear() throws IOException {
+        ClusterFolderLayout.delete(cluster.resolve("agents"));
         for (FakeNodeApi node : List.of(LOCAL, DR)) {
             node.asked.clear();
             node.problem = null;
