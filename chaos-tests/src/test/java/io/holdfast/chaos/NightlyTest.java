@@ -6,6 +6,7 @@ import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,24 +76,90 @@ class NightlyTest {
     void aChangedCheckoutStartsAnew() throws Exception {
         interruptAfter("true");
 
-        assertThat(run(1, "touch new; a=false ops/nightly")).doesNotContain("resuming");
+        assertThat(run(1, "touch ops/new; a=false ops/nightly")).doesNotContain("resuming");
     }
 
-    /** Ends a run when its first check has a verdict and its second one runs. */
-    private void interruptAfter(String first) throws Exception {
-        Process nightly =
-                start("a=" + first + " b='touch target/runs; exec sleep 300' exec ops/nightly");
+    @Test
+    void aCheckDuringWhichTheCheckoutChangedIsNotGreen() throws Exception {
+        assertThat(run(0, "ops/nightly | tee nightly.log")).contains("GREEN");
+        assertThat(run(1, "a='touch ops/new' ops/nightly frozen-a"))
+                .contains("the checkout changed during the run: frozen-a", "INCOMPLETE: 0 of 1");
+    }
+
+    @Test
+    void badInputIsRefusedAndKeepsAnInterruptedRun() throws Exception {
+        interruptAfter("true");
+
+        for (String command :
+                List.of(
+                        "MINUTES=55 ops/nightly dcos",
+                        "ops/nightly SitseIT",
+                        "ops/nightly frozen-a --plan",
+                        "ops/nightly --part 1x",
+                        "ops/nightly --part 1 frozen-b",
+                        "MINUTES=55m ops/nightly",
+                        "SINCE=nope ops/nightly --plan")) {
+            run(2, command);
+        }
+
+        assertThat(run(0, "ops/nightly")).contains("resuming");
+    }
+
+    @Test
+    void aSignalFromTheTerminalEndsTheChecks() throws Exception {
+        for (String signal : List.of("INT", "HUP")) {
+            Process nightly = startUntilSecondCheck("true");
+            ProcessHandle check = secondCheck();
+
+            run(0, "kill -" + signal + " -" + nightly.pid());
+
+            nightly.waitFor();
+            assertThat(check.isAlive()).as(signal).isFalse();
+        }
+    }
+
+    @Test
+    void aCheckThatOutlivesItsRunKeepsTheLock() throws Exception {
+        Process nightly = startUntilSecondCheck("true");
         try {
-            Waits.await()
-                    .until(() ->
-                            Files.exists(checkout.resolve("target/runs"))
-                                    && Files.exists(
-                                            checkout.resolve("target/nightly/frozen-a/why")));
+            run(0, "kill -KILL -" + nightly.pid());
+            nightly.waitFor();
+
+            assertThat(run(2, "ops/nightly")).contains("Another ops/nightly runs");
+        } finally {
+            secondCheck().destroy();
+        }
+    }
+
+    private void interruptAfter(String first) throws Exception {
+        Process nightly = startUntilSecondCheck(first);
+        try {
             assertThat(run(2, "ops/nightly")).contains("Another ops/nightly runs");
         } finally {
             nightly.destroy();
         }
         assertThat(nightly.waitFor()).isEqualTo(130);
+    }
+
+    /** Starts a run in its own process group, and returns when its first check has a verdict and its second one runs. */
+    private Process startUntilSecondCheck(String first) throws IOException {
+        Path pid = checkout.resolve("target/pid");
+        Files.deleteIfExists(pid);
+        Process nightly =
+                start(
+                        "a="
+                                + first
+                                + " b='echo $$ >target/pid; exec sleep 300' exec setsid env --default-signal ops/nightly");
+        Waits.await()
+                .until(() ->
+                        pid.toFile().length() > 0
+                                && Files.exists(checkout.resolve("target/nightly/frozen-a/why")));
+        return nightly;
+    }
+
+    private ProcessHandle secondCheck() throws IOException {
+        String pid = Files.readString(checkout.resolve("target/pid")).strip();
+        return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
 
     private String run(int exit, String script) throws Exception {
