@@ -12,6 +12,7 @@ import io.holdfast.node.api.StatusView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -132,6 +133,7 @@ final class DrillPoolScenario {
         }
         String lost = nodes.removeLast();
         TreeDigest before = jobs.digest("checksum the other client's files", tree);
+        FileTime modified = Files.getLastModifiedTime(tree);
         Path videos = Files.createDirectory(tree.resolve("videos-of-the-drill"));
         UUID job = startBackup(videos);
         screen.phase("storage " + lost + " is killed in the middle of it");
@@ -161,7 +163,9 @@ final class DrillPoolScenario {
                 Object::toString);
         requireAllOfDr();
         restore("backup that lost a storage", piece, after, tree);
-        workspace.discard(videos);
+        // Later steps compare the tree with a digest from before the videos, also with --keep.
+        workspace.discard(Files.move(videos, tree.resolveSibling(videos.getFileName())));
+        Files.setLastModifiedTime(tree, modified);
         screen.end();
     }
 
