@@ -18,10 +18,9 @@ public final class MarkQueue {
     }
 
     /** Told before the children of a node are looked up: a wide one is as much work as many steps. */
-    @SuppressWarnings("ThreadPriorityCheck") // as in next
     public static void before(int children) {
         if (children > TURN) {
-            Thread.yield();
+            yieldIfVirtual();
         }
     }
 
@@ -35,14 +34,21 @@ public final class MarkQueue {
      *
      * @throws IllegalStateException when none waits
      */
-    @SuppressWarnings("ThreadPriorityCheck") // virtual threads get no turn otherwise
     public int next() {
         if (isEmpty()) {
             throw new IllegalStateException("No frame waits");
         }
         if (++steps % TURN == 0) {
-            Thread.yield();
+            yieldIfVirtual();
         }
         return frames.removeLast();
+    }
+
+    /** The kernel preempts a platform thread by itself; on a busy machine, each yield would cost it a whole time slice. */
+    @SuppressWarnings("ThreadPriorityCheck") // virtual threads get no turn otherwise
+    private static void yieldIfVirtual() {
+        if (Thread.currentThread().isVirtual()) {
+            Thread.yield();
+        }
     }
 }
