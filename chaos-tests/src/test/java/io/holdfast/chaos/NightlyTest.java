@@ -94,6 +94,9 @@ class NightlyTest {
                 List.of(
                         "MINUTES=55 ops/nightly dcos",
                         "ops/nightly SitseIT",
+                        "MINUTES=55 ops/nightly frozen-c",
+                        "ops/nightly chaos-polo",
+                        "ops/nightly drill-p9",
                         "ops/nightly frozen-a --plan",
                         "ops/nightly --part 1x",
                         "ops/nightly --part 1 frozen-b",
@@ -150,10 +153,16 @@ class NightlyTest {
                         "a="
                                 + first
                                 + " b='echo $$ >target/pid; exec sleep 300' exec setsid env --default-signal ops/nightly");
-        Waits.await()
-                .until(() ->
-                        pid.toFile().length() > 0
-                                && Files.exists(checkout.resolve("target/nightly/frozen-a/why")));
+        try {
+            Waits.await()
+                    .until(() ->
+                            pid.toFile().length() > 0
+                                    && Files.exists(
+                                            checkout.resolve("target/nightly/frozen-a/why")));
+        } catch (RuntimeException e) {
+            nightly.destroy();
+            throw e;
+        }
         return nightly;
     }
 
