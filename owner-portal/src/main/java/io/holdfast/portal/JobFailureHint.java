@@ -60,7 +60,7 @@ public record JobFailureHint(String what, String advice) {
                         .findFirst()
                         .map(pair ->
                                 Identifier.parse(
-                                                (job.kind().equals("backup")
+                                                (job.jobKind().writesBackup()
                                                                 ? pair.input()
                                                                 : pair.output())
                                                         .logical())

@@ -53,7 +53,7 @@ public class MyDataPageController {
     @Get("/jobs/{id}")
     HttpResponse<?> job(PortalRequest stay, UUID id) {
         JobView job = stay.api().job(id);
-        return job.kind().equals("backup")
+        return job.jobKind().writesBackup()
                 ? stay.page("backup", new Backup(job, stay.api().jobCourse(id).job()))
                 : OwnerRestoreController.show(stay, job);
     }

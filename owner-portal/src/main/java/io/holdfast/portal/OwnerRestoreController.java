@@ -11,6 +11,7 @@ import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
+import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
 import io.holdfast.web.model.ChangesPageModel;
@@ -393,7 +394,7 @@ public class OwnerRestoreController {
 
     private static Restore ask(PortalRequest stay, JobView job) {
         UUID piece = job.piece();
-        if (piece == null || !job.kind().equals("restore")) {
+        if (piece == null || job.jobKind() != JobKind.RESTORE) {
             throw new ApiException(
                     ApiException.Kind.USAGE, "That job is not a restore.", "Go back to your data.");
         }

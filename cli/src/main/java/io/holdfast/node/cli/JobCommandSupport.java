@@ -8,6 +8,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.PolicyResource.GreenAt;
 import io.holdfast.standard.Source;
@@ -146,7 +147,7 @@ final class JobCommandSupport {
     /** Whether another job goes on with a checkpointed backup, or may soon. */
     private static boolean goesOn(JobView job, long since) {
         return job.state() == JobView.State.CHECKPOINTED
-                && job.kind().equals("backup")
+                && job.jobKind().writesBackup()
                 && (job.continuedBy() != null || System.nanoTime() - since < PATIENCE_NANOS);
     }
 
@@ -209,7 +210,7 @@ final class JobCommandSupport {
     /** Whether a job has ended well, and not reached a level that it still may reach. */
     private static boolean waits(JobView job, @Nullable GreenAt level) {
         String reached = job.safety().reached();
-        return job.kind().equals("backup")
+        return job.jobKind().writesBackup()
                 && job.state().succeeded()
                 && !reached.equals("none")
                 && GreenAt.ofWord(reached).compareTo(wanted(job, level)) < 0;
@@ -221,7 +222,7 @@ final class JobCommandSupport {
     }
 
     private static boolean lost(JobView job) {
-        return job.kind().equals("backup")
+        return job.jobKind().writesBackup()
                 && job.state().succeeded()
                 && job.safety().reached().equals("none");
     }
@@ -288,7 +289,7 @@ final class JobCommandSupport {
                 text,
                 "started",
                 CliFormat.time(job.started()) + Verbose.only("  epoch " + job.epoch()));
-        boolean backup = job.kind().equals("backup");
+        boolean backup = job.jobKind().writesBackup();
         line(
                 text,
                 "files",
@@ -361,7 +362,7 @@ final class JobCommandSupport {
                     || pair.output().refusal() != null) {
                 identifier(text, "input", pair.input());
                 identifier(text, "output", pair.output());
-            } else if (job.kind().equals("restore")) {
+            } else if (job.jobKind() == JobKind.RESTORE) {
                 line(text, "target", Source.place(Identifier.parse(pair.output().logical())));
             }
         }
@@ -379,7 +380,7 @@ final class JobCommandSupport {
     }
 
     private static boolean isDryRun(JobView job) {
-        return job.kind().equals("restore")
+        return job.jobKind() == JobKind.RESTORE
                 && job.identifiers().stream()
                         .anyMatch(pair ->
                                 Identifier.parse(pair.output().logical())
@@ -393,7 +394,7 @@ final class JobCommandSupport {
                                         ? "dry run of a "
                                         : "full".equals(job.level()) ? "full " : "")
                                 + job.kind())
-                + (job.kind().equals("restore") ? " to " : " of ")
+                + (job.jobKind() == JobKind.RESTORE ? " to " : " of ")
                 + job.clientName()
                 + ": "
                 + job.state()
@@ -404,7 +405,7 @@ final class JobCommandSupport {
     /** {@code , green at dr-log}, {@code , waiting for the other site}; nothing for what is no good backup. */
     static String green(JobView job) {
         JobView.Safety safety = job.safety();
-        if (!job.kind().equals("backup")) {
+        if (!job.jobKind().writesBackup()) {
             return "";
         }
         String waitsFor = safety.waitsFor();
@@ -415,7 +416,7 @@ final class JobCommandSupport {
 
     /** {@code , goes on as JOB} or {@code , will go on}; nothing for what is not checkpointed. */
     static String successor(JobView job) {
-        if (job.state() != JobView.State.CHECKPOINTED || !job.kind().equals("backup")) {
+        if (job.state() != JobView.State.CHECKPOINTED || !job.jobKind().writesBackup()) {
             return "";
         }
         return job.continuedBy() == null

@@ -159,7 +159,7 @@ final class PoolCommand extends ApiCommand {
         }
         var open = new Requests.JobFilter(null, JobView.State.OPEN, Integer.MAX_VALUE);
         return cluster.read(api -> api.jobs(open)).reversed().stream()
-                .filter(job -> job.kind().equals("backup"))
+                .filter(job -> job.jobKind().writesBackup())
                 .limit(MOST_NAMED)
                 .map(job -> new OpenBackup(job.id(), job.clientName(), job.started()))
                 .toList();

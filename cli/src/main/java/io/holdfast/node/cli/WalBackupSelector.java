@@ -6,6 +6,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
@@ -288,7 +289,7 @@ final class WalBackupSelector {
     }
 
     private boolean shipsSource(JobView job) {
-        return WalSource.LEVEL.equals(job.level())
+        return job.jobKind() == JobKind.LOG
                 && Source.place(Identifier.parse(job.identifiers().getFirst().input().logical()))
                         .equals(source);
     }

@@ -261,7 +261,7 @@ final class AccessRules {
     /** A job is stopped by whoever could have started it. */
     private static JobView cancel(ClientScope any, UUID id) {
         JobView job = any.api().job(id);
-        ClientScope scope = any.to(job.kind().equals("backup") ? BACK_UP : RESTORE);
+        ClientScope scope = any.to(job.jobKind().writesBackup() ? BACK_UP : RESTORE);
         return ScopedViews.job(
                 scope, scope.when(scope.has(job.client()), "job " + id).cancelJob(id));
     }

@@ -23,6 +23,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Resource;
 import java.time.Duration;
 import java.time.Instant;
@@ -152,7 +153,7 @@ final class OwnerAccessRules {
     /** A restore tells of two clients: its log names the files of the one, and it may be of the time before a hand-over. */
     private JobView job(UUID id) {
         JobView job = own("job", () -> node.job(id), JobView::client);
-        if (job.kind().equals("restore")
+        if (job.jobKind() == JobKind.RESTORE
                 && !owns(
                         ClientOwnership.sourceOf(
                                         Identifier.parse(

@@ -269,7 +269,7 @@ final class ScopedViews {
         if (scope.to(Permission.RESTORE).has(job.client())) {
             return job;
         }
-        boolean backup = job.kind().equals("backup");
+        boolean backup = job.jobKind().writesBackup();
         List<JobView.LogLine> log = new ArrayList<>(job.log());
         log.removeIf(line -> !backup || !line.path().isEmpty() || line.message().contains("/"));
         if (log.size() < job.log().size()) {
@@ -308,7 +308,7 @@ final class ScopedViews {
     }
 
     private static JobSearchApi.Row row(ClientScope scope, JobSearchApi.Row row) {
-        return row.kind().equals("backup") || scope.to(Permission.RESTORE).has(row.clientName())
+        return row.jobKind().writesBackup() || scope.to(Permission.RESTORE).has(row.clientName())
                 ? row
                 : with(row, Map.of("message", withheld(row.message())));
     }

@@ -79,7 +79,7 @@ final class ClientRenames {
     /** A backup's ticket names its client, and a new leader must be able to issue the same one. */
     private void requireNoBackup(Resource client) {
         for (JobRecord job : state.jobsOf(client.id())) {
-            if (job.state() == JobState.OPEN && job.kind().equals("backup")) {
+            if (job.state() == JobState.OPEN && job.isBackup()) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "Refused to rename client '" + client.name() + "': it is being backed up",

@@ -160,7 +160,7 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> job.state() == JobState.OPEN)
                         .map(JobRecord::id)
                         .toList(),
-                newest(jobs, job -> job.kind().equals("backup"))
+                newest(jobs, job -> job.isBackup())
                         .filter(job -> job.state() != JobState.COMPLETE)
                         .map(JobRecord::id)
                         .orElse(null),

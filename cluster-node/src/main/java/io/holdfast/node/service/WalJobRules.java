@@ -71,7 +71,7 @@ record WalJobRules(
     static Map<UUID, Long> unfinishedAt(DivergenceReport report, ClusterState state, UUID client) {
         Map<UUID, Long> unfinished = new HashMap<>();
         report.jobs().stream()
-                .filter(job -> job.client().equals(client) && job.kind().equals("backup"))
+                .filter(job -> job.client().equals(client) && job.isBackup())
                 .forEach(job -> unfinished.put(job.job(), job.openedMicros()));
         // The report lacks a job that was open at the fork, and still is there.
         Set<String> sources = new HashSet<>();

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.JobKind;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -89,7 +90,12 @@ public interface JobSearchApi {
             String message,
             long warnings,
             JobView.@Nullable Progress progress,
-            @Nullable Double part) {}
+            @Nullable Double part) {
+        /** What the job does; unknown for a dry run. */
+        public JobKind jobKind() {
+            return JobKind.of(kind, level);
+        }
+    }
 
     /**
      * A job's progress over time.

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.JobKind;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,11 @@ public record JobView(
     public JobView {
         identifiers = List.copyOf(identifiers);
         log = List.copyOf(log);
+    }
+
+    /** What the job does. */
+    public JobKind jobKind() {
+        return JobKind.of(kind, level);
     }
 
     /** The same job with another log. */

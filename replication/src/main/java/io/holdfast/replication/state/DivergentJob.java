@@ -1,6 +1,7 @@
 package io.holdfast.replication.state;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.standard.JobKind;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -29,6 +30,11 @@ public record DivergentJob(
         Optional<ChunkId> theirs,
         Optional<ChunkId> ours,
         String message) {
+    /** Whether it writes to a store. */
+    public boolean isBackup() {
+        return JobKind.of(kind, null).writesBackup();
+    }
+
     /** What becomes of a divergent job. */
     public enum Fate {
         /** Its piece is taken over (RECOVERED_FROM_DIVERGENCE). */

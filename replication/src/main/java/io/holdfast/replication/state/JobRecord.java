@@ -4,6 +4,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.JobKind;
 import io.holdfast.standard.WalSource;
 import java.util.Optional;
 import java.util.UUID;
@@ -66,26 +67,36 @@ public record JobRecord(
     public static final String AFTER_FAILED = "afterFailed";
 
     /** The level of a backup job that imports what another program made. */
-    public static final String IMPORT = "import";
+    public static final String IMPORT = JobKind.IMPORT_LEVEL;
+
+    /** What the job does. */
+    public JobKind jobKind() {
+        return JobKind.of(kind, level);
+    }
+
+    /** Whether it reads a backup onto a client. */
+    public boolean isRestore() {
+        return jobKind() == JobKind.RESTORE;
+    }
 
     /** Whether it imports a backup. Its data is older than the job, so it says nothing about its client's present state. */
     public boolean isImport() {
-        return level.equals(IMPORT);
+        return jobKind() == JobKind.IMPORT;
     }
 
     /** Whether it ships a database's log. Such a job is nearly always open, and is no backup of its client. */
     public boolean isLog() {
-        return level.equals(WalSource.LEVEL);
+        return jobKind() == JobKind.LOG;
     }
 
     /** Whether it writes to a store, as an import does too. */
     public boolean isBackup() {
-        return kind.equals("backup");
+        return jobKind().writesBackup();
     }
 
     /** Whether it backs up its client's present data. */
     public boolean isLiveBackup() {
-        return isBackup() && !isImport() && !isLog();
+        return jobKind() == JobKind.BACKUP;
     }
 
     /** The job's id. */
@@ -132,7 +143,7 @@ public record JobRecord(
      * what it has written is at the site that was left.
      */
     public boolean awaitsSuccessor() {
-        return state == JobState.CHECKPOINTED && kind.equals("backup") && continuedBy.isEmpty();
+        return state == JobState.CHECKPOINTED && isBackup() && continuedBy.isEmpty();
     }
 
     /** The form on the wire, message JobState of {@code cluster.proto}. */

@@ -47,7 +47,7 @@ final class JobSection extends ClusterStateSection {
     JobIndex open = new JobIndex(job -> job.state() == JobState.OPEN);
     JobIndex unprotected = new JobIndex(JobRecord::isUnprotectedPiece);
     JobIndex checkpointed = new JobIndex(job -> job.state() == JobState.CHECKPOINTED);
-    JobIndex restores = new JobIndex(job -> job.kind().equals("restore"));
+    JobIndex restores = new JobIndex(JobRecord::isRestore);
 
     /** The jobs of which something is true, by id. */
     record JobIndex(Predicate<JobRecord> which, PersistentMap<UUID, JobRecord> byId) {
@@ -228,7 +228,7 @@ final class JobSection extends ClusterStateSection {
         JobRecord ended = old.ended(c, now);
         put(ended);
         backed(ended);
-        if (ended.kind().equals("restore")) {
+        if (ended.isRestore()) {
             all.journal.restoreEnded(ended, now);
         }
         return new Done(0);

@@ -2,7 +2,6 @@ package io.holdfast.web.model;
 
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
-import io.holdfast.standard.WalSource;
 import io.holdfast.web.page.PageFormat;
 
 /** The texts that lists and pages show for a job. Pure. */
@@ -44,10 +43,11 @@ public final class JobLabels {
 
     /** How it stands, in a sentence. */
     public static String title(Row job) {
-        return switch (job.kind()) {
-                    case "backup" -> WalSource.LEVEL.equals(job.level()) ? "WAL of " : "Backup of ";
-                    case "restore" -> "Restore to ";
-                    default -> "Dry run of a restore to ";
+        return switch (job.jobKind()) {
+                    case LOG -> "WAL of ";
+                    case BACKUP, IMPORT -> "Backup of ";
+                    case RESTORE -> "Restore to ";
+                    case UNKNOWN -> "Dry run of a restore to ";
                 }
                 + job.clientName()
                 + switch (job.outcome()) {

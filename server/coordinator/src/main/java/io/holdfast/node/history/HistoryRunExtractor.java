@@ -36,7 +36,7 @@ final class HistoryRunExtractor {
             boolean ended =
                     job.state().isComplete()
                             || (job.state() == JobState.FAILED && !wasRefused(job));
-            return job.kind().equals("restore") && ended && !JobPlanner.isDryRun(job.job())
+            return job.isRestore() && ended && !JobPlanner.isDryRun(job.job())
                     ? Optional.of(
                             job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
                     : Optional.empty();

@@ -147,7 +147,7 @@ public final class JobQueries {
 
     /** That of a restore may name files, which are not for everybody who sees the job. */
     private String message(JobRecord job) {
-        return job.kind().equals("backup") ? JobDrainPlanner.shown(state, job) : "";
+        return job.isBackup() ? JobDrainPlanner.shown(state, job) : "";
     }
 
     private String outcome(JobRecord job) {
@@ -155,7 +155,7 @@ public final class JobQueries {
             case OPEN -> "running";
             case FAILED -> "failed";
             case CANCELLED -> "cancelled";
-            case CHECKPOINTED -> job.kind().equals("backup") ? "moved" : "cancelled";
+            case CHECKPOINTED -> job.isBackup() ? "moved" : "cancelled";
             case COMPLETE, COMPLETE_WITH_WARNINGS ->
                     job.row().map(piece -> fate(job, piece)).orElse("done");
         };
@@ -204,7 +204,7 @@ public final class JobQueries {
 
     /** Of a backup the one before, of the same sources; of a whole restore the backup that it reads. */
     private Optional<JobRecord> yardstick(JobRecord job) {
-        if (job.kind().equals("backup")) {
+        if (job.isBackup()) {
             return state.jobsOf(job.client()).stream()
                     .filter(other -> other.row().isPresent() && source(other).equals(source(job)))
                     .findFirst();

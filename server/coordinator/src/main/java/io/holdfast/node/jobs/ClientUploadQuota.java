@@ -37,9 +37,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
                         new ClientUploadQuota(
                                 limit,
                                 lookup.state().jobsOf(client.id()).stream()
-                                        .filter(job ->
-                                                job.kind().equals("backup")
-                                                        && job.endedMicros() > since)
+                                        .filter(job -> job.isBackup() && job.endedMicros() > since)
                                         .mapToLong(job -> job.totals().bytesStored())
                                         .reduce(
                                                 0,

@@ -80,7 +80,7 @@ public final class DedupDomainMoveSender {
                 lookup.state()
                         .resource(job.client())
                         .map(r -> r.resource())
-                        .filter(_ -> job.kind().equals("backup"));
+                        .filter(_ -> job.isBackup());
         Optional<DomainMove> move = client.flatMap(resource -> of(lookup, resource));
         if (move.isEmpty()) {
             return;

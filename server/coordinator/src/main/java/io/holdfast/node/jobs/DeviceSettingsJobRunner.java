@@ -66,8 +66,7 @@ public final class DeviceSettingsJobRunner {
     /** Whether a job reads or writes a device's settings. */
     static boolean isOf(JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
-        return SettingsPieceCodec.isNamedBy(
-                job.kind().equals("backup") ? pair.input() : pair.output());
+        return SettingsPieceCodec.isNamedBy(job.isBackup() ? pair.input() : pair.output());
     }
 
     /**
@@ -77,9 +76,7 @@ public final class DeviceSettingsJobRunner {
      */
     Outcome run(StateQueries lookup, JobRecord job) throws RemoteException {
         try (DeviceConnection line = dial.to(JobPlanner.agentOf(lookup, job), job.client())) {
-            return job.kind().equals("backup")
-                    ? backUp(lookup, job, line)
-                    : restore(lookup, job, line);
+            return job.isBackup() ? backUp(lookup, job, line) : restore(lookup, job, line);
         }
     }
 

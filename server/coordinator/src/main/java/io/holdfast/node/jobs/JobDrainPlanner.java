@@ -81,7 +81,7 @@ public final class JobDrainPlanner {
                 "Checkpointed by "
                         + move.map(m -> "the switchover to " + m.target().word())
                                 .orElse("a switchover");
-        if (job.kind().equals("backup")) {
+        if (job.isBackup()) {
             return by + "; what it had stored is kept";
         }
         String target = Source.place(job.job().pairs().getFirst().output());
@@ -106,7 +106,7 @@ public final class JobDrainPlanner {
 
     /** The same message, with what became of the job since. */
     public static String shown(ClusterState state, JobRecord job) {
-        if (job.state() != JobState.CHECKPOINTED || !job.kind().equals("backup")) {
+        if (job.state() != JobState.CHECKPOINTED || !job.isBackup()) {
             return job.message();
         }
         return job.message()

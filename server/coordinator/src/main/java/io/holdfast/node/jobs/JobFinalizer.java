@@ -99,7 +99,7 @@ final class JobFinalizer {
                         totals.getBytesStored(),
                         outcome.getWarnings(),
                         AgentReportTruncator.count(outcome.getAsideMillis()));
-        if (!state.isComplete() || !job.kind().equals("backup")) {
+        if (!state.isComplete() || !job.isBackup()) {
             commit(
                     new StateCommand.JobEnded(
                             job.id(),
@@ -170,7 +170,7 @@ final class JobFinalizer {
 
     /** A restore from a piece that lacks what its client has: that is told, too. */
     private Outcome lacking(JobRecord job, Outcome said) {
-        if (!isComplete(said) || job.kind().equals("backup")) {
+        if (!isComplete(said) || job.isBackup()) {
             return said;
         }
         Outcome outcome =
@@ -254,7 +254,7 @@ final class JobFinalizer {
 
     /** What an interrupted backup had sent: the next one may go on with it, also at the other site. */
     private static Optional<ChunkId> partOf(JobRecord job, Outcome outcome) {
-        return job.kind().equals("backup") && outcome.getPieceHeader().size() == ChunkId.BYTES
+        return job.isBackup() && outcome.getPieceHeader().size() == ChunkId.BYTES
                 ? Optional.of(WireCodec.chunkId(outcome.getPieceHeader()))
                 : Optional.empty();
     }
@@ -262,7 +262,7 @@ final class JobFinalizer {
     /** What the agent says, and, of a restore, where alone its piece is kept. */
     private String why(JobRecord job, Outcome outcome) {
         return outcome.getMessage()
-                + (job.kind().equals("backup") || outcome.getState() == Outcome.State.CANCELLED
+                + (job.isBackup() || outcome.getState() == Outcome.State.CANCELLED
                         ? ""
                         : JobPlanner.pieceOf(job.job())
                                 .map(p -> JobPlanner.keptOnly(StateQueries.in(log.state()), p))
@@ -512,7 +512,7 @@ final class JobFinalizer {
         }
         Job.Pair pair = job.job().pairs().getFirst();
         try {
-            Identifier stored = job.kind().equals("backup") ? pair.output() : pair.input();
+            Identifier stored = job.isBackup() ? pair.output() : pair.input();
             Endpoint storage = StateQueries.in(log.state()).physical(stored).endpoint();
             // Of a pool, the sum over the members that answer.
             List<String> stores =

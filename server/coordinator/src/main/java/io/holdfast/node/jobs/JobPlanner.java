@@ -330,8 +330,7 @@ public final class JobPlanner {
         }
         ExpiryLockPlanner.lockOf(job.job())
                 .or(() -> Optional.of(policy.lock()))
-                // A lock would also keep each checkpoint of WAL.
-                .filter(lock -> lock.isPositive() && !job.isLog())
+                .filter(lock -> lock.isPositive() && job.jobKind().isLockable())
                 .ifPresent(
                         lock -> optional.put(PolicyResource.LOCK, Retention.of(lock).toString()));
         List<String> parts = parts(pair.input());
@@ -415,8 +414,13 @@ public final class JobPlanner {
                                 .setExcludeLarger(rules.excludeLarger().orElse(0L))
                                 .setShipWal(clientOf(lookup, job).view().shipWal())
                                 .setRunBefore(
-                                        rules.runBefore().filter(_ -> !job.isLog()).orElse(""))
-                                .setRunAfter(rules.runAfter().filter(_ -> !job.isLog()).orElse(""))
+                                        rules.runBefore()
+                                                .filter(_ -> job.jobKind().runsHooks())
+                                                .orElse(""))
+                                .setRunAfter(
+                                        rules.runAfter()
+                                                .filter(_ -> job.jobKind().runsHooks())
+                                                .orElse(""))
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
                                 .setBytesPerSecond(rules.bandwidth().orElse(0L))
                                 .addAllNamed(NamedSourcePlanner.ordered(lookup, pair.input()))
@@ -538,7 +542,7 @@ public final class JobPlanner {
     /** The agent that does a job: the head of its client's identifier, as dialled now. */
     public static Endpoint agentOf(StateQueries lookup, JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
-        Identifier own = job.kind().equals("backup") ? pair.input() : pair.output();
+        Identifier own = job.isBackup() ? pair.input() : pair.output();
         return lookup.physical(own).endpoint();
     }
 

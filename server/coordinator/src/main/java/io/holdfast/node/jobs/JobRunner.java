@@ -356,7 +356,7 @@ public final class JobRunner implements AutoCloseable {
         try (JobSlots.Claim part = slots.new Claim(backup, waits, follower.preparing);
                 JobSlots.Claim slot = slots.new Claim(backup, waits, follower.preparing)) {
             if (job.isPresent()) {
-                if (!job.get().isLog()) {
+                if (job.get().jobKind().takesClientSlot()) {
                     part.ofClient(job.get().client());
                 }
                 goesOn(id, follower);

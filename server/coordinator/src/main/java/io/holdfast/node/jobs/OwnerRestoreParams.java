@@ -70,7 +70,7 @@ public final class OwnerRestoreParams {
 
     /** Whether a job is a restore test. */
     public static boolean isTest(JobRecord job) {
-        return job.kind().equals("restore")
+        return job.isRestore()
                 && ClientOwnership.haveAsked(job)
                 && output(job).param(COPY).equals(Optional.of(TEST));
     }

@@ -306,7 +306,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             return;
         }
         Job.Pair pair = job.job().pairs().getFirst();
-        Identifier own = job.kind().equals("backup") ? pair.input() : pair.output();
+        Identifier own = job.isBackup() ? pair.input() : pair.output();
         for (String method : inOrder(Source.methodsOf(own), said)) {
             MethodPusher.Result result =
                     push(client.get(), JobPlanner.agentOf(lookup, job), method, said);

@@ -148,7 +148,7 @@ public final class SwitchoverDrain {
                                 log.state()
                                         .job(id)
                                         .filter(j -> j.state() == JobState.CHECKPOINTED)
-                                        .filter(j -> j.kind().equals("backup"))
+                                        .filter(JobRecord::isBackup)
                                         .isPresent())
                         .toList();
         if (now != null) {

@@ -155,7 +155,7 @@ public final class ClientOwnership {
 
     /** Whose data a job is about: of a restore, the client whose backup it reads. Each client has a folder of its id at a device. */
     public static UUID sourceOf(JobRecord job) {
-        return job.kind().equals("restore")
+        return job.isRestore()
                 ? sourceOf(job.job().pairs().getFirst().input()).orElse(job.client())
                 : job.client();
     }

@@ -114,7 +114,7 @@ public final class MergedCatalogReader {
     }
 
     private static boolean willEndIn(JobRecord job, CatalogResource catalog) {
-        return job.kind().equals("backup")
+        return job.isBackup()
                 && (job.state() == JobState.OPEN || job.awaitsSuccessor())
                 && job.job().pairs().stream()
                         .anyMatch(pair ->

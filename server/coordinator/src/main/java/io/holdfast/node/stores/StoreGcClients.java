@@ -220,7 +220,7 @@ public final class StoreGcClients {
                         .collect(Collectors.toSet());
         List<JobRecord> over =
                 state.jobs().stream()
-                        .filter(job -> job.kind().equals("backup") && !disputed.contains(job.id()))
+                        .filter(job -> job.isBackup() && !disputed.contains(job.id()))
                         .filter(job -> isOver(job, nowMicros, LEFT_BEHIND))
                         .toList();
         return new EndedJobPieces(

@@ -78,7 +78,7 @@ public final class ApiViewFactory {
                         .map(c -> c.view().name())
                         .or(() -> job.row().map(CatalogRecord::clientName))
                         .orElse(job.client().toString());
-        boolean backup = job.kind().equals("backup");
+        boolean backup = job.isBackup();
         boolean ended = job.state() != JobState.OPEN;
         boolean atDr = shownProtected && !isLetGoByDr(lookup.state(), job);
         double seconds = ((ended ? job.endedMicros() : nowMicros) - job.openedMicros()) / 1e6;
@@ -115,7 +115,7 @@ public final class ApiViewFactory {
 
     /** Where a job reads, as dialled now: a restore reads where its piece is kept. */
     private static IdentifierView input(StateQueries lookup, JobRecord job, Job.Pair pair) {
-        return job.kind().equals("backup")
+        return job.isBackup()
                 ? lookup.view(pair.input())
                 : JobPlanner.pieceOf(job.job())
                         .map(piece -> lookup.viewToRead(pair.input(), piece))
@@ -146,7 +146,7 @@ public final class ApiViewFactory {
             boolean recorded,
             boolean away,
             @Nullable RpoAtRisk atRisk) {
-        boolean backup = job.kind().equals("backup");
+        boolean backup = job.isBackup();
         PolicyResource.GreenAt wanted =
                 backup ? greenAt(lookup, job.client()) : PolicyResource.GreenAt.LOCAL;
         boolean whole = job.state().isComplete() && !lookup.state().lostPieces().contains(job.id());
@@ -213,11 +213,9 @@ public final class ApiViewFactory {
                 ended && now.getBytesDurable() == 0 ? stored : now.getBytesDurable(),
                 now.getChunksDurable(),
                 source,
-                source == 0 || !job.kind().equals("backup")
-                        ? 1
-                        : (double) source / Math.max(1, stored),
+                source == 0 || !job.isBackup() ? 1 : (double) source / Math.max(1, stored),
                 seconds,
-                outcome == null || job.kind().equals("backup")
+                outcome == null || job.isBackup()
                         ? null
                         : Long.valueOf(outcome.getFirstByteMillis()));
     }
@@ -454,7 +452,7 @@ public final class ApiViewFactory {
                 .forEach(job -> entries.add(unseen(state, job)));
         forced.flatMap(e -> ReturnedSiteViews.report(state, e.change())).stream()
                 .flatMap(r -> r.jobs().stream())
-                .filter(j -> j.kind().equals("backup") && listed.add(j.job()))
+                .filter(j -> j.isBackup() && listed.add(j.job()))
                 .forEach(job -> entries.add(unseen(state, job)));
         entries.sort(Comparator.comparingLong(e -> e.started().micros()));
         return new LossLedgerView(

@@ -5,6 +5,7 @@ import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobSearchApi.Sample;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Permission;
 import io.holdfast.web.model.JobLabels;
 import io.holdfast.web.page.PageFormat;
@@ -109,7 +110,7 @@ public record JobPage(
 
     /** Else it is a restore. */
     public boolean isBackup() {
-        return job().kind().equals("backup");
+        return job().jobKind().writesBackup();
     }
 
     /** Whether it has made a piece that is still kept. */
@@ -146,7 +147,9 @@ public record JobPage(
                         made ? "good" : JobLabels.tone(job()),
                         isBackup()
                                 ? "Read and store"
-                                : job().kind().equals("restore") ? "Fetch and write" : "Compare",
+                                : job().jobKind() == JobKind.RESTORE
+                                        ? "Fetch and write"
+                                        : "Compare",
                         progress == null ? "" : PageFormat.span(progress.seconds())));
         if (isBackup() && (canBeRestored() || JobLabels.runs(job()))) {
             steps.add(new Step(made ? "good" : "wait", "Safe at one site", ""));

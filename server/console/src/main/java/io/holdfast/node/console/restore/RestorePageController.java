@@ -5,6 +5,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.web.http.LargeResponseLimiter;
 import io.holdfast.web.model.ChangesPageModel;
@@ -191,7 +192,7 @@ class RestorePageController {
             ConsoleRequest visit, UUID id, UUID next, @Nullable ApiException error) {
         JobView job = visit.api().job(id);
         UUID read = job.piece();
-        if (read == null || job.identifiers().isEmpty() || !job.kind().equals("restore")) {
+        if (read == null || job.identifiers().isEmpty() || job.jobKind() != JobKind.RESTORE) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
                     "Job " + id + " is not a restore of one of your clients.",

@@ -142,7 +142,7 @@ public record ClientOnboardingProgress(
                             .value()
                             .stream()
                             .filter(job ->
-                                    job.kind().equals("backup")
+                                    job.jobKind().writesBackup()
                                             && !WalSource.LEVEL.equals(job.level()))
                             .max(Comparator.comparingLong(job -> job.started().micros()))
                             .orElse(null);

@@ -1,0 +1,52 @@
+package io.holdfast.standard;
+
+import org.jspecify.annotations.Nullable;
+
+/** What a job does. Derived from its stored kind and level. */
+public enum JobKind {
+    /** Backs up a client's present data. */
+    BACKUP,
+    /** Ships a database's log. Such a job is nearly always open. */
+    LOG,
+    /** Imports another program's backup, which says nothing about the client's present data. */
+    IMPORT,
+    /** Reads a backup onto a client. */
+    RESTORE,
+    /** A kind that this release does not know. */
+    UNKNOWN;
+
+    /** The stored level of an {@link #IMPORT}. */
+    public static final String IMPORT_LEVEL = "import";
+
+    /** Reads the stored words. Without a level, every job that writes a backup is a {@link #BACKUP}. */
+    public static JobKind of(String kind, @Nullable String level) {
+        return switch (kind) {
+            case "backup" ->
+                    WalSource.LEVEL.equals(level)
+                            ? LOG
+                            : IMPORT_LEVEL.equals(level) ? IMPORT : BACKUP;
+            case "restore" -> RESTORE;
+            default -> UNKNOWN;
+        };
+    }
+
+    /** Whether the job adds a backup to a store. */
+    public boolean writesBackup() {
+        return this == BACKUP || this == LOG || this == IMPORT;
+    }
+
+    /** Whether the client's programs run before and after the job. */
+    public boolean runsHooks() {
+        return this == BACKUP;
+    }
+
+    /** Whether the policy's lock applies. On a log, it would keep every checkpoint. */
+    public boolean isLockable() {
+        return this == BACKUP || this == IMPORT;
+    }
+
+    /** Whether the job counts towards its client's limit of concurrent jobs. */
+    public boolean takesClientSlot() {
+        return this != LOG;
+    }
+}
