@@ -565,7 +565,8 @@ final class ClientCommand {
             ClientView.@Nullable Quota quota,
             boolean revoked,
             @Nullable Boolean connected,
-            @Nullable List<ClientView.Wal> wal) {
+            @Nullable List<ClientView.Wal> wal,
+            @Nullable String refused) {
         ClientView view() {
             return new ClientView(
                     client.id(),
@@ -578,7 +579,8 @@ final class ClientCommand {
                     quota,
                     ClientView.Facts.of(ClientResource.of(client.toResource()), revoked),
                     connected,
-                    wal);
+                    wal,
+                    refused);
         }
 
         static Listed of(ResourceView client, Optional<ClientView> backups) {
@@ -592,7 +594,8 @@ final class ClientCommand {
                     backups.map(ClientView::quota).orElse(null),
                     backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent(),
                     backups.map(ClientView::connected).orElse(null),
-                    backups.map(ClientView::wal).orElse(null));
+                    backups.map(ClientView::wal).orElse(null),
+                    backups.map(ClientView::refused).orElse(null));
         }
     }
 

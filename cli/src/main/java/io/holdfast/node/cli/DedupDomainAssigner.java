@@ -17,12 +17,10 @@ import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.CertifiedRights;
-import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -200,11 +198,8 @@ final class DedupDomainAssigner {
 
     /** The keys of a client's agents, without revoked ones: their holders must not learn the new secret. */
     static List<PublicKey> agents(Resource client, RevocationLookup revocations) {
-        Instant revoked =
-                revocations.until(PeerIdentity.AGENT + "/" + client.id()).orElse(Instant.MIN);
         return Stream.of(Site.values())
-                .flatMap(site -> AgentPublicKey.of(client, site).stream())
-                .filter(key -> key.since().isAfter(revoked))
+                .flatMap(site -> AgentPublicKey.unrevoked(client, site, revocations).stream())
                 .map(AgentPublicKey::key)
                 .toList();
     }

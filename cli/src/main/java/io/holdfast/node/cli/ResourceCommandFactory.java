@@ -493,7 +493,9 @@ final class ResourceCommandFactory {
                 }
                 b.shippedWal().forEach(wal -> table.row("WAL of " + wal.source(), wal.words()));
                 if (b.connected() != null) {
-                    table.row("agent", b.roamingWords());
+                    table.row(
+                            "agent",
+                            b.roamingWords() + (b.refused() == null ? "" : ": " + b.refused()));
                 }
                 if (b.rto() != null) {
                     table.row("RTO", ClientCommand.rto(b.rto()));

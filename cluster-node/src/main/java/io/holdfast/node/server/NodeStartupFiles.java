@@ -143,7 +143,20 @@ final class NodeStartupFiles {
         return items.stream().map(ResourceFormat::fromJson).toList();
     }
 
+    Optional<AgentCertIssuer> agentIssuer(InstantSource clock) throws IOException {
+        if (config.issuer().isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                AgentCertIssuer.load(
+                        config.issuer().get(),
+                        config.certificates().life(),
+                        clock,
+                        new SecureRandom()));
+    }
+
     CertificateManager certificates(
+            Optional<AgentCertIssuer> issuer,
             TlsMaterial tls,
             Optional<TlsMaterial> storageTls,
             RevocationList revocations,
@@ -154,16 +167,6 @@ final class NodeStartupFiles {
         List<TlsMaterial> others = new ArrayList<>(storageTls.stream().toList());
         if (config.rehearsalIdentity().isPresent()) {
             others.add(TlsMaterial.load(config.rehearsalIdentity().get(), clock));
-        }
-        Optional<AgentCertIssuer> issuer = Optional.empty();
-        if (config.issuer().isPresent()) {
-            issuer =
-                    Optional.of(
-                            AgentCertIssuer.load(
-                                    config.issuer().get(),
-                                    config.certificates().life(),
-                                    clock,
-                                    new SecureRandom()));
         }
         return new CertificateManager(
                 config, tls, others, issuer, revocations, log::state, log::submit, role, clock);

@@ -88,7 +88,13 @@ final class ServiceWiring {
         alerts = new AlertService(config, core.tls.key(), log, core.watch, wholeApi, core.timing);
         certificates =
                 core.files.certificates(
-                        core.tls, storage.tls, core.revocations, log, controller::role, clock);
+                        jobs.issuer,
+                        core.tls,
+                        storage.tls,
+                        core.revocations,
+                        log,
+                        controller::role,
+                        clock);
         selfReport = new NodeSelfReport(core, storage, alerts, certificates);
         List<HealthSource> health =
                 List.of(

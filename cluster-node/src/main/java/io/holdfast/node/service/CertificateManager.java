@@ -1,12 +1,6 @@
 package io.holdfast.node.service;
 
-import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.agent.proto.v1.CertificatesGrpc;
-import io.holdfast.agent.proto.v1.DomainMove;
-import io.holdfast.agent.proto.v1.TellReply;
-import io.holdfast.agent.proto.v1.TellRequest;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
@@ -19,7 +13,6 @@ import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.jobs.AgentReportTruncator;
-import io.holdfast.node.jobs.DedupDomainMoveSender;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.site.HostHealthReport;
@@ -35,9 +28,7 @@ import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
-import io.holdfast.transport.pki.CertificateChainParser;
 import io.holdfast.transport.pki.Pem;
-import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.IssuerIdentity;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
@@ -63,7 +54,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +71,6 @@ public final class CertificateManager implements AutoCloseable {
     private static final Duration ROUND = Duration.ofMillis(500);
     private static final Duration CALM = Duration.ofSeconds(10);
     private static final Duration SILENT = Duration.ofSeconds(30);
-    private static final Duration ANSWER = Duration.ofSeconds(10);
     private static final Duration SOON = Duration.ofDays(30);
     private static final Duration CLOCKS = Duration.ofMinutes(5);
     private static final Duration LOOK = Duration.ofMinutes(1);
@@ -92,6 +81,7 @@ public final class CertificateManager implements AutoCloseable {
     private final TlsMaterial tls;
     private final Map<String, TlsMaterial> own = new LinkedHashMap<>();
     private final Optional<AgentCertIssuer> issuer;
+    private final AgentCredentialUpdater updater;
     private final RevocationList revocations;
     private final Supplier<ClusterState> record;
     private final BiConsumer<StateCommand, UUID> submit;
@@ -156,6 +146,7 @@ public final class CertificateManager implements AutoCloseable {
         this.config = config;
         this.tls = tls;
         this.issuer = issuer;
+        this.updater = new AgentCredentialUpdater(config, tls, issuer, revocations, record, clock);
         this.revocations = revocations;
         this.record = record;
         this.submit = submit;
@@ -350,83 +341,19 @@ public final class CertificateManager implements AutoCloseable {
                 : config.site();
     }
 
-    /** Asks an agent for its certificate, and brings what it lacks. */
     private Seen ask(Resource client) throws CertificateException {
         ClientResource view = ClientResource.of(client);
         Endpoint address =
                 config.site() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
-        AgentPublicKey recorded = AgentPublicKey.of(client, keySite(client)).orElseThrow();
-        ManagedChannel channel = GrpcTls.channel(address, tls, recorded.key());
-        try {
-            var agent =
-                    CertificatesGrpc.newBlockingStub(channel)
-                            .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
-                            .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
-            String told = revocations.digest();
-            TellReply reply = agent.tell(TellRequest.getDefaultInstance());
-            TellRequest.Builder more = TellRequest.newBuilder();
-            if (!reply.getRevocationsDigest().equals(told)) {
-                more.addAllRevocations(revocations.texts());
-            }
-            if (isDue(view, CertificateChainParser.read(reply.getChainList()))) {
-                for (X509Certificate c :
-                        issuer.orElseThrow().issue(client, keySite(client), revocations)) {
-                    more.addChain(ByteString.copyFrom(c.getEncoded()));
-                }
-            }
-            Optional<DomainMove> move =
-                    DedupDomainMoveSender.of(StateQueries.in(record.get()), client);
-            move.ifPresent(more::setMove);
-            if (!more.build().equals(TellRequest.getDefaultInstance())) {
-                reply = agent.tell(more.build());
-            }
-            List<X509Certificate> shown = CertificateChainParser.read(reply.getChainList());
-            boolean good = isOf(client, shown);
-            TellReply answer = reply;
-            String notMoved =
-                    move.flatMap(m ->
-                                    DedupDomainMoveSender.failure(
-                                            client, keySite(client), m, answer))
-                            .map(e -> e.getMessage() + ". " + e.next())
-                            .orElse(null);
-            return new Seen(
-                    good ? Validity.of(shown.getFirst()) : null,
-                    news(told, client),
-                    false,
-                    System.nanoTime() + config.certificates().every().toNanos(),
-                    good ? notMoved : "Its agent shows a certificate that is not valid here",
-                    good);
-        } finally {
-            channel.shutdownNow();
-        }
-    }
-
-    /** Whether this cluster has certified a client's agent so: it could show any other. */
-    private boolean isOf(Resource client, List<X509Certificate> chain) {
-        try {
-            return !chain.isEmpty() && tls.judge(chain).subject().equals("agent/" + client.id());
-        } catch (CertificateException e) {
-            return false;
-        }
-    }
-
-    /** Whether an agent's certificate is to be renewed. A roaming one's is early: it cannot dial in with one that has ended. */
-    private boolean isDue(ClientResource client, List<X509Certificate> chain) {
-        if (chain.isEmpty()) {
-            return true;
-        }
-        try {
-            tls.judge(chain);
-        } catch (CertificateException e) {
-            return true;
-        }
-        return endsWithin(client.roaming() ? 8.0 / 9 : 1.0 / 3, Validity.of(chain.getFirst()));
-    }
-
-    /** Whether so small a part of an agent's life is left. It begins with its key, and tells nothing of that. */
-    private boolean endsWithin(double part, Validity agent) {
-        long leftMillis = (long) (config.certificates().life().toMillis() * part);
-        return clock.instant().plusMillis(leftMillis).isAfter(agent.until());
+        String told = news(revocations.digest(), client);
+        AgentCredentialUpdater.Result result = updater.update(client, keySite(client), address);
+        return new Seen(
+                result.certificate().map(Validity::of).orElse(null),
+                told,
+                false,
+                System.nanoTime() + config.certificates().every().toNanos(),
+                result.problem().orElse(null),
+                result.certificate().isPresent());
     }
 
     // ---------------------------------------------------------------- asked from outside
@@ -632,7 +559,7 @@ public final class CertificateManager implements AutoCloseable {
                 config.node(),
                 moment(life.until()),
                 // Renewed when a third is left: something stands in the way.
-                endsWithin(0.25, life),
+                updater.endsWithin(0.25, life.until()),
                 last.problem(),
                 null);
     }

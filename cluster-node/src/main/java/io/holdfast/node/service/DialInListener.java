@@ -4,39 +4,62 @@ import io.grpc.ProxiedSocketAddress;
 import io.grpc.ProxyDetector;
 import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.dialin.DialInService;
 import io.holdfast.transport.dialin.TunnelProxy;
 import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.PublicKey;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets the agents of roaming clients dial this node, and routes its calls to them. The port opens with the first such client. */
+/**
+ * Lets the agents of roaming clients dial this node, and routes its calls to them. The port opens with the first such client.
+ *
+ * <p>An agent attaches with its enrolled key even if its certificate is outdated, since the renewal needs a tunnel. That grants it
+ * nothing else: each connection inside a tunnel is authenticated on its own.
+ */
 public final class DialInListener implements ProxyDetector, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DialInListener.class);
+
+    /** Several times the longest pause of an agent between two attempts. */
+    private static final Duration REFUSAL_SHOWN = Duration.ofMinutes(2);
+
+    private static final String WRONG_KEY =
+            "the machine that connects is not the one that was enrolled last";
+
+    /** By client: when a machine with another key last tried to attach, in monotonic nanoseconds. */
+    private final Map<UUID, Long> wrongKeyAt = new ConcurrentHashMap<>();
 
     private final String node;
     private final String host;
@@ -99,11 +122,12 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     private void listen(int port) {
         try {
             if (proxy == null) {
-                proxy = new TunnelProxy(agents);
+                proxy = new TunnelProxy(agents, id -> whyRefused(id).isPresent());
             }
             server =
                     GrpcServerHost.builder(tls)
                             .alarms(alarms)
+                            .admitting(this::enrolledSince)
                             .listen(new InetSocketAddress(BindAddressChooser.host(host), port))
                             .service(agents, DialInService.ROLES)
                             .start();
@@ -117,20 +141,93 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         }
     }
 
+    private Optional<Resource> roamingClient(String id) {
+        return StateQueries.uuid(id)
+                .flatMap(record.get()::resource)
+                .filter(r -> r.resource().type() == Resource.Type.CLIENT && r.asClient().roaming())
+                .map(VersionedResource::resource);
+    }
+
+    private Optional<Instant> enrolledSince(PeerIdentity peer, PublicKey key) {
+        return roamingClient(peer.id())
+                .filter(_ -> peer.role().equals(PeerIdentity.AGENT))
+                .flatMap(client -> enrolledSince(client, key));
+    }
+
+    private static Optional<Instant> enrolledSince(Resource client, PublicKey key) {
+        return enrolled(client)
+                .filter(recorded -> recorded.key().equals(key))
+                .map(AgentPublicKey::since);
+    }
+
+    private static Optional<AgentPublicKey> enrolled(Resource client) {
+        try {
+            return AgentPublicKey.of(client, Site.LOCAL);
+        } catch (FormatException e) {
+            return Optional.empty(); // one damaged key must not break the list of all clients
+        }
+    }
+
     private Optional<String> refusal(String id, PublicKey key) {
-        Optional<VersionedResource> client =
-                StateQueries.uuid(id)
-                        .flatMap(record.get()::resource)
-                        .filter(r -> r.resource().type() == Resource.Type.CLIENT);
-        if (client.isEmpty() || !client.get().asClient().roaming()) {
+        Optional<Resource> client = roamingClient(id);
+        if (client.isEmpty()) {
             return Optional.of("Node " + node + " does not know this client as a roaming one");
         }
         // Otherwise a machine and its replacement would keep taking each other's place.
-        return AgentPublicKey.of(client.get().resource(), Site.LOCAL)
-                        .filter(recorded -> recorded.key().equals(key))
-                        .isPresent()
-                ? Optional.empty()
-                : Optional.of("Another machine was enrolled as this client");
+        if (enrolledSince(client.get(), key).isEmpty()) {
+            wrongKeyAt.put(client.get().id(), System.nanoTime());
+            return Optional.of("Another machine was enrolled as this client");
+        }
+        wrongKeyAt.remove(client.get().id());
+        return Optional.empty();
+    }
+
+    /** Why a roaming client's agent cannot attach; empty if it is connected or just away. */
+    private Optional<String> whyRefused(String id) {
+        return roamingClient(id)
+                .flatMap(client ->
+                        isRevoked(client)
+                                ? Optional.of("it was revoked")
+                                : Optional.of(WRONG_KEY).filter(_ -> hasWrongKey(client.id())));
+    }
+
+    private boolean isRevoked(Resource client) {
+        return tls.revocations()
+                .until(PeerIdentity.AGENT + "/" + client.id())
+                .filter(until ->
+                        enrolled(client).filter(key -> key.since().isAfter(until)).isEmpty())
+                .isPresent();
+    }
+
+    private boolean hasWrongKey(UUID client) {
+        Long at = wrongKeyAt.get(client);
+        return at != null
+                && System.nanoTime() - at < REFUSAL_SHOWN.toNanos()
+                && !isConnected(client);
+    }
+
+    /** @throws ApiException when the job is for a roaming agent that this node refuses */
+    public void requireAdmitted(JobRecord job) {
+        Optional<String> why = whyRefused(job.client().toString());
+        if (why.isEmpty()) {
+            return;
+        }
+        StateQueries lookup = StateQueries.in(record.get());
+        ClientResource client = lookup.client(job.client().toString()).view();
+        // Its stand-in does not dial in.
+        if (JobPlanner.agentOf(lookup, job).equals(client.address())) {
+            Need need = refused(client.name(), why.get());
+            throw new ApiException(
+                    ApiException.Kind.REFUSED, need.what(), "To readmit it: " + need.next());
+        }
+    }
+
+    private static Need refused(String client, String why) {
+        return new Need(
+                "certificate",
+                "client " + client,
+                "The agent of client " + client + " is refused: " + why,
+                "holdfast client enrol " + client);
     }
 
     /** Whether a roaming client's agent has a connection to this node. */
@@ -158,17 +255,26 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         return StateQueries.in(record.get())
                 .client(view.id())
                 .filter(client -> client.view().roaming())
-                .map(_ -> view.withConnected(isConnected(view.id())))
+                .map(_ ->
+                        whyRefused(view.id().toString())
+                                .map(view::withRefused)
+                                .orElseGet(() -> view.withConnected(isConnected(view.id()))))
                 .orElse(view);
     }
 
-    /** What is wrong with the port. */
+    /** What is wrong with the port, and the agents that are refused although nobody has revoked them. */
     public Stream<Fact> facts() {
-        return problem.isEmpty()
-                ? Stream.empty()
-                : Stream.of(
-                        new Fact.Stated(
-                                new Need("dial-in", "node " + node, problem, "holdfast status")));
+        Stream<Need> port =
+                Stream.of(problem)
+                        .filter(why -> !why.isEmpty())
+                        .map(why -> new Need("dial-in", "node " + node, why, "holdfast status"));
+        Stream<Need> clients =
+                wrongKeyAt.keySet().stream()
+                        .filter(this::hasWrongKey)
+                        .flatMap(id -> roamingClient(id.toString()).stream())
+                        .filter(client -> !isRevoked(client))
+                        .map(client -> refused(client.name(), WRONG_KEY));
+        return Stream.concat(port, clients).map(Fact.Stated::new);
     }
 
     @Override

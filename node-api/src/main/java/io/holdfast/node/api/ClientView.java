@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param facts a summary of its resource, for lists; absent from an older node
  * @param connected whether a roaming client's agent has a connection to the leader; absent for other clients
  * @param wal of each PostgreSQL server whose WAL is shipped; absent if there is none
+ * @param refused why the leader refuses a roaming client's agent; absent if it does not
  */
 public record ClientView(
         UUID id,
@@ -32,7 +33,24 @@ public record ClientView(
         @Nullable Quota quota,
         @Nullable Facts facts,
         @Nullable Boolean connected,
-        @Nullable List<Wal> wal) {
+        @Nullable List<Wal> wal,
+        @Nullable String refused) {
+    /** The constructor of release 0.3. */
+    public ClientView(
+            UUID id,
+            String name,
+            @Nullable Moment lastBackup,
+            @Nullable Moment nextBackup,
+            @Nullable String idle,
+            @Nullable Rpo rpo,
+            @Nullable Rto rto,
+            @Nullable Quota quota,
+            @Nullable Facts facts,
+            @Nullable Boolean connected,
+            @Nullable List<Wal> wal) {
+        this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, connected, wal, null);
+    }
+
     /** One that neither roams nor ships WAL. */
     public ClientView(
             UUID id,
@@ -53,10 +71,27 @@ public record ClientView(
                 id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, now, wal);
     }
 
+    /** This view for a roaming client whose agent is refused. */
+    public ClientView withRefused(String why) {
+        return new ClientView(
+                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, false, wal, why);
+    }
+
     /** The same, of a client that ships WAL. */
     public ClientView withWal(List<Wal> shipped) {
         return new ClientView(
-                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, connected, shipped);
+                id,
+                name,
+                lastBackup,
+                nextBackup,
+                idle,
+                rpo,
+                rto,
+                quota,
+                facts,
+                connected,
+                shipped,
+                refused);
     }
 
     /** {@link #wal}, or none. */
@@ -66,6 +101,9 @@ public record ClientView(
 
     /** {@link #connected}, for display. */
     public String roamingWords() {
+        if (refused != null) {
+            return "roaming, refused";
+        }
         return Boolean.TRUE.equals(connected) ? "roaming, connected" : "roaming, away";
     }
 

@@ -4,6 +4,8 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.pki.DerValidator;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.time.DateTimeException;
@@ -51,6 +53,14 @@ public record AgentPublicKey(Instant since, PublicKey key) {
                     "a time and a public key; enrol the client again: holdfast client enrol "
                             + client.name());
         }
+    }
+
+    /** The key of a client's agent at a site, unless the client was revoked since its enrolment. */
+    public static Optional<AgentPublicKey> unrevoked(
+            Resource client, Site site, RevocationLookup revocations) {
+        Instant revoked =
+                revocations.until(PeerIdentity.AGENT + "/" + client.id()).orElse(Instant.MIN);
+        return of(client, site).filter(key -> key.since().isAfter(revoked));
     }
 
     /** The keys of a client's agents at all sites. */

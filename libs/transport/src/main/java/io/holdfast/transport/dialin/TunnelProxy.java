@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -26,10 +27,16 @@ public final class TunnelProxy implements AutoCloseable {
     private static final int REQUEST_MILLIS = 5_000;
 
     private final DialInService agents;
+    private final Predicate<String> isRefused;
     private final ServerSocket listener;
 
-    /** Listens at a free port. */
-    public TunnelProxy(DialInService agents) throws IOException {
+    /**
+     * Listens at a free port.
+     *
+     * @param isRefused whether the agent of a client id is kept from attaching
+     */
+    public TunnelProxy(DialInService agents, Predicate<String> isRefused) throws IOException {
+        this.isRefused = isRefused;
         this.agents = agents;
         this.listener = new ServerSocket(0, 1024, InetAddress.getLoopbackAddress());
         Thread.ofVirtual().name("tunnel-proxy").start(this::accept);
@@ -60,15 +67,13 @@ public final class TunnelProxy implements AutoCloseable {
             caller.setSoTimeout(REQUEST_MILLIS);
             Matcher request = CONNECT.matcher(head(caller.getInputStream()));
             caller.setSoTimeout(0);
-            Optional<DialInService.Tunnel> tunnel =
-                    request.lookingAt() ? agents.open(request.group(1), caller) : Optional.empty();
+            String client = request.lookingAt() ? request.group(1) : "";
+            Optional<DialInService.Tunnel> tunnel = agents.open(client, caller);
             try {
                 caller.getOutputStream()
                         .write(
                                 ("HTTP/1.1 "
-                                                + (tunnel.isPresent()
-                                                        ? "200 OK"
-                                                        : "503 " + RpcErrors.AWAY)
+                                                + (tunnel.isPresent() ? "200 OK" : failure(client))
                                                 + "\r\n\r\n")
                                         .getBytes(StandardCharsets.US_ASCII));
             } finally {
@@ -77,6 +82,10 @@ public final class TunnelProxy implements AutoCloseable {
         } catch (IOException e) {
             // The caller has given up.
         }
+    }
+
+    private String failure(String client) {
+        return isRefused.test(client) ? "403 " + RpcErrors.NOT_ADMITTED : "503 " + RpcErrors.AWAY;
     }
 
     private static String head(InputStream in) throws IOException {

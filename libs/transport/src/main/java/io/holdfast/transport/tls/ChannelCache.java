@@ -126,6 +126,17 @@ public final class ChannelCache implements AutoCloseable {
                         alarms);
     }
 
+    /** Cuts and forgets the channels to an endpoint whose last attempt to connect has failed. */
+    public void forgetFailed(Endpoint endpoint) {
+        channels.forEach((key, kept) -> {
+            if (key.endpoint().equals(endpoint)
+                    && kept.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE
+                    && channels.remove(key, kept)) {
+                kept.channel().shutdownNow();
+            }
+        });
+    }
+
     /** Cuts and forgets the channels to an endpoint, so that the next call connects anew. */
     public void forget(Endpoint endpoint) {
         cut(key -> key.endpoint().equals(endpoint));

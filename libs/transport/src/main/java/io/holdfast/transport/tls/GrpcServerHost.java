@@ -37,6 +37,7 @@ public final class GrpcServerHost implements AutoCloseable {
         private final TlsMaterial tls;
         private final List<InetSocketAddress> addresses = new ArrayList<>();
         private final Map<BindableService, Set<String>> services = new LinkedHashMap<>();
+        private EnrolledKeys enrolled = EnrolledKeys.NONE;
         private SecurityAlarmSink alarms = new SecurityAlarmLog(InstantSource.system());
 
         private Builder(TlsMaterial tls) {
@@ -46,6 +47,12 @@ public final class GrpcServerHost implements AutoCloseable {
         /** Sets the receiver of alarms about unauthorized calls by agents. By default they are only logged. */
         public Builder alarms(SecurityAlarmSink told) {
             alarms = told;
+            return this;
+        }
+
+        /** Also admits the holders of these keys, with any certificate of this cluster. */
+        public Builder admitting(EnrolledKeys keys) {
+            enrolled = keys;
             return this;
         }
 
@@ -71,7 +78,7 @@ public final class GrpcServerHost implements AutoCloseable {
             if (addresses.isEmpty()) {
                 throw new IllegalStateException("A server needs an address to listen at");
             }
-            Server server = GrpcTls.server(addresses, tls, services, alarms);
+            Server server = GrpcTls.server(addresses, tls, services, enrolled, alarms);
             try {
                 server.start();
             } catch (IOException e) {

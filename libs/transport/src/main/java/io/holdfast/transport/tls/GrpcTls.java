@@ -136,6 +136,7 @@ public final class GrpcTls {
             List<InetSocketAddress> addresses,
             TlsMaterial tls,
             Map<BindableService, Set<String>> services,
+            EnrolledKeys enrolled,
             SecurityAlarmSink alarms) {
         SslContextBuilder ssl =
                 SslContextBuilder.forServer(tls.keyManager())
@@ -162,12 +163,14 @@ public final class GrpcTls {
                                         new BoundedTlsNegotiator.PeerCheck() {
                                             @Override
                                             public boolean lets(SSLSession session) {
-                                                return PeerAuthInterceptor.lets(tls, session);
+                                                return PeerAuthInterceptor.lets(
+                                                        tls, enrolled, session);
                                             }
 
                                             @Override
                                             public boolean isRevoked(SSLSession session) {
-                                                return PeerAuthInterceptor.isRevoked(tls, session);
+                                                return PeerAuthInterceptor.isRevoked(
+                                                        tls, enrolled, session);
                                             }
 
                                             @Override
@@ -191,7 +194,7 @@ public final class GrpcTls {
                         .permitKeepAliveTime(KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
                         .permitKeepAliveWithoutCalls(true)
                         .fallbackHandlerRegistry(new UnknownMethods())
-                        .addTransportFilter(PeerAuthInterceptor.judging(tls));
+                        .addTransportFilter(PeerAuthInterceptor.judging(tls, enrolled));
         if (callers.contains(PeerIdentity.STORAGE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }

@@ -20,7 +20,6 @@ import java.net.SocketAddress;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -73,15 +72,12 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     private record Judged(PeerVerifier.@Nullable Verified peer, String refusal) {}
 
     /** Judges the certificates of each new connection. */
-    static ServerTransportFilter judging(TlsMaterial tls) {
+    static ServerTransportFilter judging(TlsMaterial tls, EnrolledKeys enrolled) {
         return new ServerTransportFilter() {
             @Override
             public Attributes transportReady(Attributes transport) {
                 Judged judged =
-                        judge(
-                                tls.verifier(),
-                                tls.clock(),
-                                transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+                        judge(tls, enrolled, transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
                 SocketAddress from = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
                 if (judged.peer() == null) {
                     COMPLAINTS.tell("Connection from " + from + ": " + judged.refusal());
@@ -94,8 +90,8 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     /** Whether the peer of a new connection may call anything: its certificate is valid now, and not revoked. */
-    static boolean lets(TlsMaterial tls, SSLSession session) {
-        Judged judged = judge(tls.verifier(), tls.clock(), session);
+    static boolean lets(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
+        Judged judged = judge(tls, enrolled, session);
         if (judged.peer() == null) {
             return false;
         }
@@ -109,8 +105,8 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     /** Whether the certificate of a peer that was let in has been revoked since. */
-    static boolean isRevoked(TlsMaterial tls, SSLSession session) {
-        Judged judged = judge(tls.verifier(), tls.clock(), session);
+    static boolean isRevoked(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
+        Judged judged = judge(tls, enrolled, session);
         try {
             if (judged.peer() != null) {
                 judged.peer().requireNotRevoked(tls.revocations());
@@ -122,7 +118,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     private static Judged judge(
-            PeerVerifier verifier, InstantSource clock, @Nullable SSLSession session) {
+            TlsMaterial tls, EnrolledKeys enrolled, @Nullable SSLSession session) {
         if (session == null) {
             return new Judged(null, "Refused a connection without TLS");
         }
@@ -131,7 +127,12 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             for (Certificate certificate : session.getPeerCertificates()) {
                 chain.add((X509Certificate) certificate);
             }
-            return new Judged(verifier.verify(chain, clock.instant()), "");
+            PeerVerifier.Verified peer = tls.verifier().verify(chain, tls.clock().instant());
+            return new Judged(
+                    enrolled.since(peer.identity(), chain.getFirst().getPublicKey())
+                            .map(peer::byKeyEnrolledAt)
+                            .orElse(peer),
+                    "");
         } catch (SSLPeerUnverifiedException e) {
             return new Judged(null, "Refused a peer without certificate");
         } catch (CertificateException e) {

@@ -44,6 +44,16 @@ final class PeerVerifier {
             Instant notAfter,
             List<Link> chain,
             Rights rights) {
+        /** This peer as its enrolled key identifies it: only its own revocation since that enrolment ends it. */
+        Verified byKeyEnrolledAt(Instant since) {
+            return new Verified(
+                    identity,
+                    Instant.MIN,
+                    Instant.MAX,
+                    List.of(new Link(identity.subject(), since)),
+                    rights);
+        }
+
         /** @throws CertificateException when it, or who certified it, is revoked */
         void requireNotRevoked(RevocationLookup revocations) throws CertificateException {
             for (Link link : chain) {

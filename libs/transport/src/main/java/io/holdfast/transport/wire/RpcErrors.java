@@ -42,6 +42,9 @@ public final class RpcErrors {
     /** Why a roaming agent cannot be called. */
     public static final String AWAY = "it roams, and is not connected";
 
+    /** Why a roaming agent cannot be called, if waiting for it would not help. */
+    public static final String NOT_ADMITTED = "it roams, and this node refuses its connection";
+
     /** The trailer that holds an {@link ErrorDetail}. */
     public static final Metadata.Key<byte[]> DETAIL =
             Metadata.Key.of("holdfast-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
@@ -166,7 +169,11 @@ public final class RpcErrors {
         }
         String text = describe(status);
         if (trailers != null && trailers.containsKey(NOT_SENT)) {
-            return RemoteException.Unavailable.notSent(connectFailure(text), cause);
+            // gRPC passes a proxy's status on only as text.
+            return text.contains(NOT_ADMITTED)
+                    ? new RemoteException.Refused(
+                            ErrorDetail.Code.UNAUTHORIZED, NOT_ADMITTED, "", null, cause)
+                    : RemoteException.Unavailable.notSent(connectFailure(text), cause);
         }
         return switch (status.getCode()) {
             case UNIMPLEMENTED ->

@@ -34,9 +34,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -225,6 +227,36 @@ class GrpcTlsTest {
         assertThat(refused(dial(host, expired, PeerIdentity.STORAGE)))
                 .hasMessageContaining("/agent/client-7")
                 .hasMessageContaining("expired at " + ended);
+    }
+
+    @Test
+    void anEnrolledKeyOutlivesItsCertificateAndIssuerButNotItsOwnRevocation() throws Exception {
+        Instant enrolled = Instant.now().minusSeconds(9000);
+        Instant expired = enrolled.plusSeconds(60);
+        TlsMaterial agent = pki.valid(PeerIdentity.AGENT, "ada", enrolled, expired);
+        TlsMaterial node = pki.member(PeerIdentity.NODE, "l1");
+        Map<String, Instant> revoked =
+                new ConcurrentHashMap<>(Map.of("issuer/local", Instant.now()));
+        node.obey(subject -> Optional.ofNullable(revoked.get(subject)));
+        GrpcServerHost host =
+                GrpcServerHost.builder(node)
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .admitting((_, key) ->
+                                Optional.of(enrolled)
+                                        .filter(_ ->
+                                                key.equals(
+                                                        agent.chain().getFirst().getPublicKey())))
+                        .service(new Who())
+                        .start();
+        open.add(host);
+        ManagedChannel channel = dial(host, agent, PeerIdentity.NODE);
+
+        assertThat(describe(channel).getId()).isEqualTo("ada");
+        assertThat(refused(dial(host, pki.member(PeerIdentity.AGENT, "ada"), PeerIdentity.NODE)))
+                .as("another key")
+                .hasMessageContaining("issuer/local");
+        revoked.put("agent/ada", enrolled);
+        assertThat(refused(channel)).hasMessageContaining("agent/ada: its certificate was revoked");
     }
 
     @Test

@@ -162,18 +162,32 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /**
-     * Whether a client's agent answers at an address. Changes nothing there, not even its epoch. Another machine raises no alarm,
+     * Whether a client's own agent answers at an address. Changes nothing there, not even its epoch. Another machine raises no alarm,
      * because the two sites may use the same addresses.
      */
     public boolean answers(Endpoint endpoint, UUID client, Duration deadline) {
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        endpoint,
-                        tls,
-                        PeerIdentity.AGENT,
-                        client.toString(),
-                        twin(endpoint, client),
-                        (_, _, _) -> {});
+        // The enrolled key is enough: an agent that missed a change of CA is renewed before its
+        // job.
+        Optional<AgentPublicKey> enrolled =
+                record.get()
+                        .resource(client)
+                        .flatMap(stored ->
+                                AgentPublicKey.unrevoked(
+                                        stored.resource(), Site.LOCAL, tls.revocations()));
+        return (enrolled.isPresent()
+                        && answers(GrpcTls.channel(endpoint, tls, enrolled.get().key()), deadline))
+                || answers(
+                        GrpcTls.channel(
+                                endpoint,
+                                tls,
+                                PeerIdentity.AGENT,
+                                client.toString(),
+                                twin(endpoint, client),
+                                (_, _, _) -> {}),
+                        deadline);
+    }
+
+    private boolean answers(ManagedChannel channel, Duration deadline) {
         try {
             var _ =
                     MediaAgentGrpc.newBlockingStub(channel)
@@ -210,6 +224,11 @@ public final class NodeRpcClients implements AutoCloseable {
                         AgentPublicKey.of(client, meant.peer())
                                 .map(AgentPublicKey::key)
                                 .filter(other -> !other.equals(own.key())));
+    }
+
+    /** Drops the channels to an endpoint that have failed to connect, and would repeat that failure to the next caller. */
+    public void forgetFailed(Endpoint endpoint) {
+        channels.forgetFailed(endpoint);
     }
 
     /** Hangs up on the agents that were revoked since they were dialled. */

@@ -1,0 +1,200 @@
+package io.holdfast.node.service;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.CertificatesGrpc;
+import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.TellReply;
+import io.holdfast.agent.proto.v1.TellRequest;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.AgentCertIssuer;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.DedupDomainMoveSender;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.pki.CertificateChainParser;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.RevocationList;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings an agent the revocations, the certificate and the dedup domain move that it lacks. The agent is identified by its enrolled
+ * key, so its certificate may have expired or be of a revoked CA. Stateless.
+ */
+public final class AgentCredentialUpdater {
+    private static final Logger LOG = LoggerFactory.getLogger(AgentCredentialUpdater.class);
+    private static final Duration ANSWER = Duration.ofSeconds(10);
+
+    private final Duration lifetime;
+    private final TlsMaterial tls;
+    private final Optional<AgentCertIssuer> issuer;
+    private final RevocationList revocations;
+    private final Supplier<ClusterState> state;
+    private final InstantSource clock;
+
+    /** @param certificate the agent's, if it is valid now */
+    record Result(Optional<X509Certificate> certificate, Optional<String> problem) {}
+
+    public AgentCredentialUpdater(
+            NodeConfig config,
+            TlsMaterial tls,
+            Optional<AgentCertIssuer> issuer,
+            RevocationList revocations,
+            Supplier<ClusterState> state,
+            InstantSource clock) {
+        this.lifetime = config.certificates().life();
+        this.tls = tls;
+        this.issuer = issuer;
+        this.revocations = revocations;
+        this.state = state;
+        this.clock = clock;
+    }
+
+    /**
+     * Renews the certificate of a job's agent if this node would refuse it, because the periodic renewal may be minutes away. A
+     * failure is left to the job, which meets the same refusal.
+     */
+    public void renewIfRefused(JobRecord job, NodeRpcClients peers) {
+        StateQueries lookup = StateQueries.in(state.get());
+        Optional<VersionedResource> client = lookup.state().resource(job.client());
+        Endpoint address = JobPlanner.agentOf(lookup, job);
+        if (issuer.isEmpty() || client.isEmpty() || !isRefused(peers, address, job.client())) {
+            return;
+        }
+        Resource resource = client.get().resource();
+        Site site = siteAt(address, client.get().asClient(), lookup.state().epoch().site());
+        try {
+            if (AgentPublicKey.unrevoked(resource, site, revocations).isPresent()
+                    && update(resource, site, address).certificate().isPresent()) {
+                peers.forgetFailed(address);
+            }
+        } catch (StatusRuntimeException | CertificateException | FormatException e) {
+            LOG.info(
+                    "The certificate of client {} is not renewed: {}",
+                    resource.name(),
+                    AgentReportTruncator.line(e.getMessage()));
+        }
+    }
+
+    /** A client and its stand-in may have the same address, each in its own site's network. */
+    private static Site siteAt(Endpoint address, ClientResource client, Site active) {
+        if (!client.drAddress().equals(Optional.of(address))) {
+            return Site.LOCAL;
+        }
+        return client.address().equals(address) ? active : Site.DR;
+    }
+
+    private static boolean isRefused(NodeRpcClients peers, Endpoint address, UUID client) {
+        try {
+            var _ =
+                    peers.agent(address, client, ANSWER)
+                            .describe(
+                                    DescribeRequest.newBuilder()
+                                            .setContext(peers.context())
+                                            .build());
+            return false;
+        } catch (StatusRuntimeException e) {
+            return RpcErrors.of(e) instanceof RemoteException.Refused refused
+                    && refused.code() == ErrorDetail.Code.UNAUTHORIZED;
+        }
+    }
+
+    /**
+     * Updates the agent that was enrolled for a site. This node must have an issuer.
+     *
+     * @throws ApiException when the agent is revoked
+     */
+    Result update(Resource client, Site site, Endpoint address) throws CertificateException {
+        ManagedChannel channel =
+                GrpcTls.channel(address, tls, AgentPublicKey.of(client, site).orElseThrow().key());
+        try {
+            var agent =
+                    CertificatesGrpc.newBlockingStub(channel)
+                            .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
+                            .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+            TellReply before = agent.tell(TellRequest.getDefaultInstance());
+            TellRequest lacking = lacking(client, site, before);
+            TellReply after =
+                    lacking.equals(TellRequest.getDefaultInstance()) ? before : agent.tell(lacking);
+            List<X509Certificate> shown = CertificateChainParser.read(after.getChainList());
+            if (!isValidFor(client, shown)) {
+                return new Result(
+                        Optional.empty(),
+                        Optional.of("Its agent shows a certificate that is not valid here"));
+            }
+            Optional<ApiException> notMoved =
+                    lacking.hasMove()
+                            ? DedupDomainMoveSender.failure(client, site, lacking.getMove(), after)
+                            : Optional.empty();
+            return new Result(
+                    Optional.of(shown.getFirst()),
+                    notMoved.map(e -> e.getMessage() + ". " + e.next()));
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private TellRequest lacking(Resource client, Site site, TellReply agent)
+            throws CertificateException {
+        TellRequest.Builder request = TellRequest.newBuilder();
+        if (!agent.getRevocationsDigest().equals(revocations.digest())) {
+            request.addAllRevocations(revocations.texts());
+        }
+        if (isDue(client, CertificateChainParser.read(agent.getChainList()))) {
+            for (X509Certificate issued : issuer.orElseThrow().issue(client, site, revocations)) {
+                request.addChain(ByteString.copyFrom(issued.getEncoded()));
+            }
+        }
+        DedupDomainMoveSender.of(StateQueries.in(state.get()), client).ifPresent(request::setMove);
+        return request.build();
+    }
+
+    /** An agent could show any member's certificate, so the subject is checked too. */
+    private boolean isValidFor(Resource client, List<X509Certificate> chain) {
+        try {
+            return !chain.isEmpty() && tls.judge(chain).subject().equals("agent/" + client.id());
+        } catch (CertificateException e) {
+            return false;
+        }
+    }
+
+    /** A roaming agent is renewed early, so that a long absence raises no warning about its certificate. */
+    private boolean isDue(Resource client, List<X509Certificate> chain) {
+        return !isValidFor(client, chain)
+                || endsWithin(
+                        ClientResource.of(client).roaming() ? 8.0 / 9 : 1.0 / 3,
+                        chain.getFirst().getNotAfter().toInstant());
+    }
+
+    /** Whether less than this part of the configured lifetime is left. A certificate's own start is that of its key. */
+    boolean endsWithin(double part, Instant expiry) {
+        return clock.instant().plusMillis((long) (lifetime.toMillis() * part)).isAfter(expiry);
+    }
+}
