@@ -111,6 +111,71 @@ class MissedKeysIT {
         backup(0, "ada");
     }
 
+    @Test
+    void keysChangeWithoutDrOnlyIfTheRiskIsAccepted() throws Exception {
+        add("off");
+        run(0, privateKey("off"));
+        cluster.processes.kill(List.of("d1"));
+        cluster.awaitStatus(s -> s.replication().equals("ASYNC"));
+        String keys = cluster.says(0, "key", "list");
+
+        assertThat(rotate(3, "--keep-ca")).contains("--accept-unprotected-key");
+        assertThat(run(3, privateKey("crit"))).contains("--accept-unprotected-key");
+        assertThat(cluster.says(0, "key", "list")).isEqualTo(keys);
+        // DR got this client's key before it was lost.
+        cluster.launch.agent("off-local");
+        backup(0, "off");
+
+        rotate(6, "--keep-ca", "--accept-unprotected-key");
+        backup(0, "crit");
+    }
+
+    @Test
+    void aKeyThatDrHasMissedWaitsForDrOrAnAdministrator() throws Exception {
+        add("hr");
+        cluster.launch.agent("hr-local");
+        cluster.processes.kill(List.of("d1"));
+        assertThat(run(6, privateKey("hr"))).contains("holdfast key release");
+        cluster.awaitStatus(s -> s.needs().toString().contains("key-waits"));
+        assertThat(backup(1, "hr")).contains("until DR has its new key");
+        cluster.launch.server("d1");
+        cluster.await(
+                () ->
+                        Files.exists(
+                                cluster.folder.resolve(
+                                        "cluster/agents/hr-local/identity/domain-move")),
+                moved -> moved);
+        backup(0, "hr");
+
+        cluster.awaitStatus(s -> s.replication().equals("SYNC"));
+        cluster.processes.kill(List.of("d1"));
+        run(6, privateKey("crit"));
+        cluster.says(0, "key", "release", "--yes");
+        backup(0, "crit");
+    }
+
+    @Test
+    void drBacksUpASurvivorWhoseNewKeyItHasMissed() throws Exception {
+        add("hr");
+        cluster.launch.agent("hr-local");
+        cluster.processes.kill(List.of("d1"));
+        run(6, privateKey("hr"));
+        backup(1, "hr");
+
+        cluster.processes.kill(List.of("l1"));
+        cluster.launch.server("d1");
+        cluster.awaitStatus(s -> s.role().equals("STANDBY"));
+        cluster.says(0, "failover", "--force", "--yes", "--reason", "test");
+        awaitSurvivor("hr");
+        backup(0, "hr");
+    }
+
+    private Object[] privateKey(String client) {
+        return new Object[] {
+            "client", "set", client, "--private", "--yes", "--passphrase-file", cluster.passphrase
+        };
+    }
+
     private void add(String client, String... options) {
         run(
                 0,

@@ -78,6 +78,8 @@ final class ApplyCommand extends ApiCommand {
             description = "Print join commands for new clients instead of writing folders.")
     private boolean invite;
 
+    @Mixin private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
+
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     /** What is shown of it in JSON. */
@@ -118,19 +120,25 @@ final class ApplyCommand extends ApiCommand {
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
         }
         output.note(shown.stripTrailing());
+        boolean moves = plan.changes().stream().anyMatch(DedupDomainAssigner::isMove);
+        if (moves) {
+            unprotected.requireDrOrAccepted(cluster);
+        }
         costs.accept(cluster, confirmation, output);
         List<Path> folders = new ArrayList<>();
         DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
         List<Change> changes = new ArrayList<>();
         for (Change change : plan.changes()) {
-            changes.add(domains.withMove(change));
+            changes.add(domains.withMove(change, unprotected));
         }
         plan = new ApplyPlan(changes, plan.others());
         Saved<?> saved = write(cluster, plan, output, folders);
         output.saved(
                 saved.with(new Shown(plan.changes(), plan.others(), costs.forecast())),
                 sums(plan, "Done: ") + "\n" + toDo(plan, folders));
-        return ExitCode.DONE;
+        return moves && KeyReleaseCommand.warnOfPending(cluster)
+                ? ExitCode.INCOMPLETE
+                : ExitCode.DONE;
     }
 
     private static ForecastView none() {

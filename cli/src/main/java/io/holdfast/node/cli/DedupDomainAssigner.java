@@ -31,6 +31,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Assigns clients to dedup domains during one command: looks up keys, creates private ones, and signs moves. */
@@ -51,6 +52,8 @@ final class DedupDomainAssigner {
                 description =
                         "First line: the passphrase. For a new dedup domain, or one of which this operator has no share.")
         @Nullable Path passphraseFile;
+
+        @Mixin UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
     }
 
     private final ClusterClient cluster;
@@ -153,6 +156,10 @@ final class DedupDomainAssigner {
         }
     }
 
+    static boolean isMove(ApplyPlan.Change change) {
+        return moveIn(change).isPresent();
+    }
+
     private static Optional<ApplyPlan.Difference> moveIn(ApplyPlan.Change change) {
         return change.fields().stream()
                 .filter(field ->
@@ -163,7 +170,8 @@ final class DedupDomainAssigner {
     }
 
     /** A change as it must be written: one that gives a client another key carries the signed move for its agents. */
-    ApplyPlan.Change withMove(ApplyPlan.Change change) throws IOException {
+    ApplyPlan.Change withMove(ApplyPlan.Change change, UnprotectedKeyOption unprotected)
+            throws IOException {
         Optional<ApplyPlan.Difference> move = moveIn(change);
         if (move.isEmpty()) {
             return change;
@@ -192,7 +200,7 @@ final class DedupDomainAssigner {
         return new ApplyPlan.Change(
                 change.verb(),
                 change.kind(),
-                ResourceView.of(moved, change.resource().version()),
+                ResourceView.of(unprotected.mark(moved), change.resource().version()),
                 change.fields());
     }
 

@@ -72,7 +72,7 @@ final class DomainRotation {
         return pending;
     }
 
-    Moved moveClients() throws IOException {
+    Moved moveClients(UnprotectedKeyOption unprotected) throws IOException {
         Optional<Saved<?>> saved = editor.replaceKeys();
         Map<UUID, UnlockedDomainKeys> all = new HashMap<>();
         for (ResourceView view : editor.keys()) {
@@ -89,14 +89,13 @@ final class DomainRotation {
             List<ResourceView> moved = new ArrayList<>();
             for (Pending one : batch) {
                 Resource client = one.client().toResource();
-                moved.add(
-                        ResourceView.of(
-                                rotation.rotated(
-                                        client,
-                                        one.retired(),
-                                        one.key().domain(),
-                                        DedupDomainAssigner.agents(client, revoked)),
-                                one.client().version()));
+                Resource rotated =
+                        rotation.rotated(
+                                client,
+                                one.retired(),
+                                one.key().domain(),
+                                DedupDomainAssigner.agents(client, revoked));
+                moved.add(ResourceView.of(unprotected.mark(rotated), one.client().version()));
             }
             saved =
                     Optional.of(

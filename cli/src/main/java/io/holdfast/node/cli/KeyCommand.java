@@ -36,6 +36,7 @@ import picocli.CommandLine.Parameters;
             KeyCommand.Remove.class,
             PassphraseCommand.Passwd.class,
             KeyRotateCommand.class,
+            KeyReleaseCommand.class,
             PassphraseCommand.class
         },
         footer = {"", "Example: holdfast key list"})

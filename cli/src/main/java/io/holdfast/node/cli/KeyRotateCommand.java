@@ -2,18 +2,27 @@ package io.holdfast.node.cli;
 
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.auth.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,13 +36,17 @@ import picocli.CommandLine.Option;
             "",
             "All other passphrases are withdrawn, and each client's next backup is sent in full. Older backups open with"
                     + " the new passphrase, and still with the leaked one and an old copy of the MBR or a store.",
-            "If it is interrupted, repeat it with the passphrase that 'key check' accepts. Exit code 6: a node has not confirmed it yet."
+            "If it is interrupted, repeat it with the passphrase that 'key check' accepts. Exit code 6: a node or a WAL job has not followed yet."
         },
         footer = {
             "",
             "Example: holdfast key rotate --root /mnt/usb/root --passphrase-file old.txt --new-passphrase-file new.txt"
         })
 final class KeyRotateCommand extends ApiCommand {
+    private static final Duration WAL_WAIT = Duration.ofMinutes(1);
+    private static final Duration WAL_POLL = Duration.ofMillis(500);
+    private static final int MAX_JOBS = 10_000;
+
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
@@ -61,6 +74,8 @@ final class KeyRotateCommand extends ApiCommand {
             description =
                     "Keep the CA. The leaked passphrase and an old MBR can then still create an administrator.")
     private boolean keepCa;
+
+    @Mixin private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
@@ -102,7 +117,9 @@ final class KeyRotateCommand extends ApiCommand {
         boolean newCa = !keepCa && issuers.isUnfinished(editor.members());
         // First, because agents will refuse a move that is signed under the former CA.
         issuers.recertifySelf(editor.members());
-        DomainRotation.Moved moved = domains.moveClients();
+        Set<UUID> oldWalJobs = domains.isUnfinished() ? openWalJobs(cluster) : Set.of();
+        DomainRotation.Moved moved = domains.moveClients(unprotected);
+        boolean inUse = !KeyReleaseCommand.warnOfPending(cluster) && awaitEnd(cluster, oldWalJobs);
         List<String> behind = editor.awaitNodes();
         List<String> revoked = List.of();
         if (newCa) {
@@ -116,7 +133,29 @@ final class KeyRotateCommand extends ApiCommand {
                 .ifPresentOrElse(
                         last -> output.saved(last.with(result), text(result)),
                         () -> output.result(result, text(result)));
-        return behind.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
+        return behind.isEmpty() && inUse ? ExitCode.DONE : ExitCode.INCOMPLETE;
+    }
+
+    private static Set<UUID> openWalJobs(ClusterClient cluster) {
+        return cluster
+                .write(api -> api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, MAX_JOBS)))
+                .stream()
+                .filter(job -> WalSource.LEVEL.equals(job.level()))
+                .map(JobView::id)
+                .collect(Collectors.toSet());
+    }
+
+    /** Waits for the leader to end these WAL jobs, which store new transactions under the old keys. @return whether it has */
+    private static boolean awaitEnd(ClusterClient cluster, Set<UUID> walJobs) {
+        long deadline = System.nanoTime() + WAL_WAIT.toNanos();
+        while (!walJobs.isEmpty() && !Collections.disjoint(walJobs, openWalJobs(cluster))) {
+            if (System.nanoTime() - deadline > 0) {
+                cluster.note("A WAL job with the old keys has not ended yet. See: holdfast jobs");
+                return false;
+            }
+            LockSupport.parkNanos(WAL_POLL.toNanos());
+        }
+        return true;
     }
 
     /** Checks all that can be checked, asks, and writes the new keyring and keys. */
@@ -130,6 +169,7 @@ final class KeyRotateCommand extends ApiCommand {
             rootCa = Optional.of(openRoot(cluster, rootFolder, passphrase));
             new IssuerRotation(cluster).requirePossible();
         }
+        unprotected.requireDrOrAccepted(cluster);
         char[] fresh = next.read();
         try {
             editor.requireNew(fresh);

@@ -373,18 +373,24 @@ final class ResourceCommandFactory {
                 output.result(old, "Nothing to change: " + kind.called(old.name()) + ".");
                 return ExitCode.DONE;
             }
+            boolean moves = change.filter(DedupDomainAssigner::isMove).isPresent();
+            if (moves) {
+                domain.unprotected.requireDrOrAccepted(cluster);
+            }
             DedupDomainAssigner domains = new DedupDomainAssigner(cluster, domain.passphraseFile);
             if (domain.isPrivate) {
                 domains.makePrivateKey(old.name());
             }
-            return write(
-                    cluster,
-                    output,
-                    confirmation,
-                    domains.withMove(
-                            change.orElseGet(() ->
-                                    new ApplyPlan.Change(
-                                            ApplyPlan.Verb.CHANGE, kind, old, List.of()))));
+            ApplyPlan.Change wished =
+                    change.orElseGet(() ->
+                            new ApplyPlan.Change(ApplyPlan.Verb.CHANGE, kind, old, List.of()));
+            int exit =
+                    write(
+                            cluster,
+                            output,
+                            confirmation,
+                            domains.withMove(wished, domain.unprotected));
+            return moves && KeyReleaseCommand.warnOfPending(cluster) ? ExitCode.INCOMPLETE : exit;
         }
     }
 

@@ -205,6 +205,7 @@ final class ResourceWriteRules {
                 EscrowedClientSecrets.fields(client),
                 client.optional().getOrDefault(DedupDomainMoveFields.MOVE, ""),
                 DedupDomainMoveFields.former(client),
+                DedupDomainMoveFields.isPending(client),
                 ClientResource.of(client).domainKey());
     }
 

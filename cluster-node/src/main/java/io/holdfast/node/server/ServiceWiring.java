@@ -21,6 +21,7 @@ import io.holdfast.node.service.HealthSource;
 import io.holdfast.node.service.NodeApiService;
 import io.holdfast.node.service.NodeMetrics;
 import io.holdfast.node.service.OwnerHealthCollector;
+import io.holdfast.node.service.PendingDomainMoves;
 import io.holdfast.node.service.SearchIndexScheduler;
 import io.holdfast.node.service.StatusService;
 import io.holdfast.node.service.WriteAckLogAdapter;
@@ -106,6 +107,7 @@ final class ServiceWiring {
                         agents::facts,
                         jobs.roaming::facts,
                         jobs.wal::facts,
+                        () -> PendingDomainMoves.facts(log.state()),
                         console::facts,
                         () -> MethodHealthChecks.facts(jobs.methods.failures()),
                         storage::facts);
@@ -229,6 +231,10 @@ final class ServiceWiring {
                                 ofSeconds(5),
                                 () -> jobs.scheduler::round),
                         LeaderTask.of("indexing", LeaderTask.IDLE, indexing),
+                        LeaderTask.of(
+                                "domain-moves",
+                                ofSeconds(1),
+                                () -> PendingDomainMoves.release(log)),
                         LeaderTask.of("garbage", ofSeconds(1), site.gc::round),
                         new LeaderTask("pools", ofSeconds(1), ofSeconds(5), pools),
                         LeaderTask.of("successors", ofMillis(500), successors),

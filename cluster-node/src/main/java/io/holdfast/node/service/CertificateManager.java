@@ -237,7 +237,9 @@ public final class CertificateManager implements AutoCloseable {
     /** Changes when there is something new to tell a client's agent. */
     private static String news(String revocationsDigest, Resource client) {
         String move = client.optional().get(DedupDomainMoveFields.MOVE);
-        return move == null ? revocationsDigest : revocationsDigest + " " + move.hashCode();
+        return move == null || DedupDomainMoveFields.isPending(client)
+                ? revocationsDigest
+                : revocationsDigest + " " + move.hashCode();
     }
 
     /** Since the round before; true in the first one. */

@@ -130,7 +130,8 @@ final class ResourceService {
                                 AgentAddressCheck.NEXT);
                     });
         }
-        return write(resource, view.version());
+        return PendingDomainMoves.releaseWritten(log, List.of(write(resource, view.version())))
+                .getFirst();
     }
 
     /** Two catalogs in one local database would share one place in DR's outbox, and each pass over the other's rows. */
@@ -395,7 +396,7 @@ final class ResourceService {
         List<ResourceView> written =
                 puts.stream().map(put -> write(put.resource(), put.expectedVersion())).toList();
         changes.delete().forEach(this::delete);
-        return written;
+        return PendingDomainMoves.releaseWritten(log, written);
     }
 
     ForecastView forecast(Requests.Changes changes) {

@@ -6,7 +6,9 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,7 +21,33 @@ public final class DedupDomainMoveFields {
     /** The UUIDs of the domains that the client has left. Their keys open its older backups and its recorded secrets. */
     private static final String FORMER = "formerDomains";
 
+    /** Present from the write of a move until DR has it. */
+    private static final String PENDING = "domainMovePending";
+
     private DedupDomainMoveFields() {}
+
+    /** Whether the newest move is marked to wait for DR. */
+    public static boolean isPending(Resource client) {
+        return client.optional().containsKey(PENDING);
+    }
+
+    /** The resource with that mark set or removed. */
+    public static Resource withPending(Resource client, boolean pending) {
+        if (pending) {
+            return client.withOptional(PENDING, "true");
+        }
+        Map<String, String> fields = new TreeMap<>(client.optional());
+        fields.remove(PENDING);
+        return new Resource(
+                client.id(),
+                client.domain(),
+                client.category(),
+                client.name(),
+                client.type(),
+                client.info(),
+                client.catalog(),
+                fields);
+    }
 
     /** The newest move, if the client was ever moved. @throws FormatException when the field is malformed */
     public static Optional<DomainMove> move(Resource client) {

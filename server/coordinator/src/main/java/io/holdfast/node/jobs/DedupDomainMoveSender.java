@@ -11,6 +11,7 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
@@ -28,9 +29,17 @@ public final class DedupDomainMoveSender {
 
     private DedupDomainMoveSender() {}
 
-    /** The client's newest move, if that leads to the domain that the client is recorded in. */
+    /** Whether a client's move is kept from its agents. They never go back, so a DR site without the move could not back them up. */
+    public static boolean waitsForDr(ClusterState state, Resource client) {
+        return DedupDomainMoveFields.isPending(client)
+                && state.epoch().site() == Site.LOCAL
+                && !state.hasOneSite();
+    }
+
+    /** The client's newest move, if its agents may have it, and it leads to the domain that the client is recorded in. */
     public static Optional<DomainMove> of(StateQueries lookup, Resource client) {
         return DedupDomainMoveFields.move(client)
+                .filter(_ -> !waitsForDr(lookup.state(), client))
                 .filter(move ->
                         lookup.client(client.id())
                                 .map(known -> WireCodec.bytes(lookup.key(known).domain()))
@@ -81,6 +90,12 @@ public final class DedupDomainMoveSender {
                         .resource(job.client())
                         .map(r -> r.resource())
                         .filter(_ -> job.isBackup());
+        if (client.isPresent() && waitsForDr(lookup.state(), client.get())) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Client " + client.get().name() + " makes no backup until DR has its new key",
+                    "Bring DR back, or accept the risk: holdfast key release");
+        }
         Optional<DomainMove> move = client.flatMap(resource -> of(lookup, resource));
         if (move.isEmpty()) {
             return;

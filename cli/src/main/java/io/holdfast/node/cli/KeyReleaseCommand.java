@@ -1,0 +1,74 @@
+package io.holdfast.node.cli;
+
+import com.google.common.collect.Lists;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.standard.Resource;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Ends the wait of dedup domain moves for a DR site that was lost while they were written. */
+@Command(
+        name = "release",
+        description = {
+            "Let agents use new keys that have not reached DR, so that their backups go on.",
+            UnprotectedKeyOption.RISK
+        },
+        footer = {"", "Example: holdfast key release --yes"})
+final class KeyReleaseCommand extends ApiCommand {
+    private static final int BATCH = 200;
+
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+    private static List<ResourceView> pending(ClusterClient cluster) {
+        return cluster.write(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                .filter(client -> DedupDomainMoveFields.isPending(client.toResource()))
+                .toList();
+    }
+
+    /** Tells the user of clients whose new keys wait for DR. @return whether there are any */
+    static boolean warnOfPending(ClusterClient cluster) {
+        int clients = pending(cluster).size();
+        if (clients > 0) {
+            cluster.note(
+                    "Backups of "
+                            + Counts.of(clients, "client")
+                            + " are stopped until DR has their new keys. To accept the risk instead: holdfast key release");
+        }
+        return clients > 0;
+    }
+
+    @Override
+    int run(ClusterClient cluster, CommandOutput output) {
+        List<ResourceView> released =
+                pending(cluster).stream()
+                        .map(client ->
+                                ResourceView.of(
+                                        DedupDomainMoveFields.withPending(
+                                                client.toResource(), false),
+                                        client.version()))
+                        .toList();
+        List<String> names = released.stream().map(ResourceView::name).toList();
+        if (names.isEmpty()) {
+            output.result(names, "No key waits for DR.");
+            return ExitCode.DONE;
+        }
+        String what =
+                "The agents of "
+                        + Counts.of(names.size(), "client")
+                        + " get keys that DR may lack.";
+        confirmation.require(
+                cluster.context().name(), what + " " + UnprotectedKeyOption.RISK, output);
+        List<Saved<?>> saved = new ArrayList<>();
+        for (List<ResourceView> batch : Lists.partition(released, BATCH)) {
+            saved.add(cluster.write(api -> api.change(new Requests.Changes(batch, List.of()))));
+        }
+        output.saved(saved.getLast().with(names), what);
+        return ExitCode.DONE;
+    }
+}
