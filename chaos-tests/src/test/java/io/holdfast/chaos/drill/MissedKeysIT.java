@@ -3,10 +3,12 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.compare.TreeDigest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -168,6 +170,35 @@ class MissedKeysIT {
         cluster.says(0, "failover", "--force", "--yes", "--reason", "test");
         awaitSurvivor("hr");
         backup(0, "hr");
+    }
+
+    @Test
+    void anOutdatedMbrIsRefusedWithAdviceThatRecoversTheCluster() throws Exception {
+        add("laptop", "--roaming");
+        Path home = cluster.folder.resolve("cluster");
+        Path safe = Files.copy(home.resolve("mbr.json"), cluster.folder.resolve("safe.json"));
+        rotate(0);
+        UUID backup = cluster.backup();
+        Object[] outdated = {"--mbr", safe, "--passphrase-file", cluster.passphrase};
+        cluster.processes.kill(List.of("l1"));
+        Path store = Files.move(cluster.launch.store("l1"), cluster.folder.resolve("store"));
+        for (String lost : List.of("operator", "ca", "root", "nodes/l1")) {
+            SmallCluster.deleteTree(home.resolve(lost));
+        }
+        Object[] recover = {"recover", "--dir", home, "--node", "l1", "--store", store, "--yes"};
+
+        assertThat(RecoverIT.bare(1, join(outdated, recover))).contains("that node's mbr.json");
+        cluster.processes.kill(List.of("d1"));
+        assertThat(RecoverIT.bare(1, join(outdated, recover))).contains("rotated", "without --mbr");
+        assertThat(RecoverIT.bare(1, join(outdated, "verify-mbr", "--store", store)))
+                .contains("rotated");
+
+        RecoverIT.bare(0, join(new Object[] {"--passphrase-file", next}, recover));
+        cluster.launch.server("l1");
+        cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
+        cluster.restoresTo(backup, TreeDigest.of(cluster.source), "recovered");
+        startLaptop("laptop");
+        backup(0, "laptop");
     }
 
     private Object[] privateKey(String client) {

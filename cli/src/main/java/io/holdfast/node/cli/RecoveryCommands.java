@@ -95,7 +95,7 @@ final class RecoveryCommands {
                 names = "--mbr",
                 paramLabel = "FILE",
                 description =
-                        "A copy of mbr.json, of any node; it may be old. Default: the one in the store.")
+                        "A copy of mbr.json, of any node; it may be old, but not older than the last key rotation. Default: the one in the store.")
         private @Nullable Path file;
 
         @Option(
@@ -137,7 +137,7 @@ final class RecoveryCommands {
                 throw new CliException(
                         ExitCode.FAILED,
                         "The passphrase does not open the keys in " + from + "; nothing was done.",
-                        "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy.");
+                        "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy. A store carries one: --store DIR, without --mbr.");
             } finally {
                 Arrays.fill(passphrase, '\0');
             }

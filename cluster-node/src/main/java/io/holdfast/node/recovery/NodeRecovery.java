@@ -439,6 +439,7 @@ final class NodeRecovery {
         StateRollForward amendment = amendment(from.tail());
         move.ifPresent(to -> to.record(amendment));
         ClusterState state = amendment.state();
+        RecoveryCertIssuer.requireCurrentCa(keys, state, clock);
         requireListed(state.mbr().orElseThrow());
         if (state.mbr().flatMap(Mbr::leaving).equals(Optional.of(site))) {
             throw RecoveryPlan.refused(

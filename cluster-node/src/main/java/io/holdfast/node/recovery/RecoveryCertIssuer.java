@@ -1,5 +1,6 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.ClusterFolderCreator;
@@ -14,6 +15,7 @@ import io.holdfast.standard.RevocationResource;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.tls.IssuerIdentity;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationLookup;
@@ -21,9 +23,11 @@ import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,16 +62,10 @@ final class RecoveryCertIssuer {
             Set<String> lostNodes,
             InstantSource clock)
             throws IOException {
+        requireCurrentCa(keys, state, clock);
         this.keys = keys;
         this.clock = clock;
-        TlsMaterial judge = keys.identity(PeerIdentity.OPERATOR, name, clock.instant());
-        for (VersionedResource resource : state.resources(Resource.Type.REVOCATION)) {
-            try {
-                note(judge.revocation(RevocationResource.of(resource.resource()).signed()));
-            } catch (CertificateException e) {
-                // Nobody obeys it, either.
-            }
-        }
+        revocationsIn(state, keys, clock).forEach(this::note);
         this.credentials =
                 keys.members()
                         .enrol(
@@ -87,6 +85,43 @@ final class RecoveryCertIssuer {
                                 .toList(),
                         InstantSource.offset(clock, BACK.negated()));
         note(ofLost);
+    }
+
+    private static List<Revocation> revocationsIn(
+            ClusterState state, UnlockedMbr keys, InstantSource clock) throws IOException {
+        TlsMaterial verifier = keys.identity(PeerIdentity.OPERATOR, "recovery", clock.instant());
+        List<Revocation> all = new ArrayList<>();
+        for (VersionedResource resource : state.resources(Resource.Type.REVOCATION)) {
+            try {
+                all.add(verifier.revocation(RevocationResource.of(resource.resource()).signed()));
+            } catch (CertificateException e) {
+                // Nobody obeys it, either.
+            }
+        }
+        return all;
+    }
+
+    /** Refuses an MBR whose CA this state has revoked: nobody would accept the node or the operator that it certifies. */
+    static void requireCurrentCa(UnlockedMbr keys, ClusterState state, InstantSource clock)
+            throws IOException {
+        X509Certificate ca = keys.members().chain().getFirst();
+        String subject;
+        try {
+            subject = IssuerIdentity.from(ca).subject();
+        } catch (CertificateException e) {
+            throw new IOException("The CA in the MBR has no name. Use another copy of the MBR.", e);
+        }
+        for (Revocation one : revocationsIn(state, keys, clock)) {
+            if (one.subjects().contains(subject)
+                    && !ca.getNotBefore().toInstant().isAfter(one.until())) {
+                throw new ApiException(
+                        ApiException.Kind.FAILED,
+                        "This MBR is outdated: the keys were rotated at "
+                                + one.until()
+                                + ", which revoked its CA. Nothing was recovered.",
+                        "Use the MBR that the store carries: give --store DIR and the current passphrase, without --mbr.");
+            }
+        }
     }
 
     private void note(Revocation one) {

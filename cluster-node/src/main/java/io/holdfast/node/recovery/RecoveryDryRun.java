@@ -174,6 +174,7 @@ final class RecoveryDryRun {
     private LogTail fromStore(Path folder, int samples, Path sandbox) throws IOException {
         StateBackupFile copy = NodeRecovery.copyIn(folder, keys, findings);
         ClusterState state = copy.tail().materialize();
+        RecoveryCertIssuer.requireCurrentCa(keys, state, clock);
         findings.say(
                 NodeRecovery.summary("The cluster state of " + copy.written(), state),
                 NodeRecovery.counts(state));

@@ -1,5 +1,6 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.catalog.CatalogClient;
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.node.api.ApiException;
@@ -87,6 +88,18 @@ final class SurvivingNodeClient implements AutoCloseable {
         try {
             return client(node).describe(Optional.empty());
         } catch (RemoteException e) {
+            if (e instanceof RemoteException.Refused refused
+                    && refused.code() == ErrorDetail.Code.UNAUTHORIZED) {
+                throw new ApiException(
+                        ApiException.Kind.UNAVAILABLE,
+                        "Cannot authenticate with node "
+                                + node.id()
+                                + " at "
+                                + node.site()
+                                + ": "
+                                + e.getMessage(),
+                        "If the keys were rotated since this MBR was copied, use that node's mbr.json and the current passphrase. Otherwise compare the clocks of both machines.");
+            }
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "Something listens at "
