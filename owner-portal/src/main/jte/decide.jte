@@ -15,6 +15,7 @@
       @for(var database : model.databases())<li>@template.kit.i("info")<span><b class="path">${database.path()}</b>: ${database.message()}</span></li>@endfor
           @if(test.program() != null)<li><span class="good">@template.kit.i("check")</span>Started by ${test.program()}<span class="num">without an error</span></li>@endif
         @endif
+        !{var label = model.step().plan().selection().piece().facts().label();}@if(label.isWarning())<li><span class="bad">@template.kit.i("warn")</span>This backup is ${label.explained()}. It certifies nothing</li>@endif
         @if(!test.whole())<li><span class="warn">@template.kit.i("warn")</span>This backup does not have all of the system's data, so it certifies nothing</li>@endif
       </ul>
       @template.hints(model.step().job())
@@ -25,7 +26,7 @@
       <div class="field"><label for="comment">Comment <small>(may stay empty)</small></label><textarea id="comment" name="comment" maxlength="${OwnerApi.Judgement.MOST_CHARS}"></textarea></div>
       <%-- Both answers look alike: the owner decides, not the design. --%>
       <div class="answer">
-        @if(back && test.whole())<button class="btn" name="satisfied" value="yes"><span class="good">@template.kit.i("check")</span>Yes, I am satisfied</button>@endif
+        @if(back && test.whole() && !model.step().plan().selection().piece().facts().label().isWarning())<button class="btn" name="satisfied" value="yes"><span class="good">@template.kit.i("check")</span>Yes, I am satisfied</button>@endif
         <button class="btn" name="satisfied" value="no"><span class="bad">@template.kit.i("cross")</span>No, something is wrong</button>
       </div>
       <p class="note">Your answer is signed with your key, and cannot be changed.</p>

@@ -4,5 +4,9 @@
 @param PortalRequest stay
 @param OwnerRestoreController.Choice choice
 <div class="field"><label for="point">As it was</label><select id="point" name="point">
-  @for(var point : choice.points())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.point().piece())}">${stay.date(point.backupTime())}, ${Sizes.of(point.sizeBytes())}${RestorePointChoices.isWhole(point) ? "" : ", incomplete"}</option>@endfor
-</select></div>
+  @for(var point : choice.points())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.point().piece())}">${stay.date(point.backupTime())}, ${RestorePointChoices.details(point)}</option>@endfor
+</select>
+  !{var newest = choice.points().getFirst();}
+  @if(!newest.piece().equals(choice.point().piece()) && newest.facts().label() != BackupLabel.GOOD)<small>The newest backup is ${newest.facts().label().explained()}.</small>@endif
+</div>
+@template.backups.warning(choice.point())

@@ -9,6 +9,7 @@
   <form class="narrow center stack" method="post" action="/jobs/${job.id().toString()}/start">@template.kit.csrf(stay)
     <h1>${model.isTest() && model.mayStart() ? "Ready to test " + model.system().name() : step.title()}</h1>
     <p class="sentence path"><b>${chosen.what()}</b> of ${model.system().name()}, as it was on <b>${stay.date(chosen.piece().backupTime())}</b>, goes to ${model.place()}.</p>
+    @template.backups.warning(chosen.piece())
     @if(step.isRunning())
       <progress class="tall" aria-label="Checked"></progress>
       <p class="soft">Nothing is written. <a href="${stay.address()}">Refresh</a></p>

@@ -57,12 +57,12 @@
         <tbody>
         @for(var point : points.subList(0, Math.min(points.size(), model.shown())))
           <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.brief(String.join(", ", point.lacks()))}</small>@elseif(io.holdfast.standard.WalSource.isType(point.type()))<small class="soft">${model.walRange(point)}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif
-              @if(BackupMark.warningOf(point).isPresent())<small class="bad">${BackupMark.warningOf(point).get().word()}</small>@endif
+              <small class="${point.facts().label().isWarning() ? "bad" : "soft"}">${point.facts().labelWords()}</small><small class="soft path">${point.facts().machineName()}</small>
               <small class="soft">${model.changes(point)}</small></td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>
-            <td>@template.kit.badge(RestorePointChoices.isGone(point) ? "bad" : model.isAtBoth(point) ? "good" : "warn", model.where(point))</td>
+            <td>@template.kit.badge(point.facts().isGone() ? "bad" : model.isAtBoth(point) ? "good" : "warn", model.where(point))</td>
             <td class="p2">${model.keptUntil(point)}</td>
-            <td class="num">@if(restores && !RestorePointChoices.isGone(point))<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif
+            <td class="num">@if(restores && !point.facts().isGone())<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif
               @if(visit.rights().may(Permission.HOLD, model.resource()))<small><a href="${PageLinks.to("/do/mark", "0", point.piece(), "back", here)}">Mark<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a></small>@endif</td></tr>
         @endfor
         </tbody>

@@ -11,10 +11,11 @@
   !{var piece = model.piece(); boolean offersDownload = model.via().isEmpty() && model.downloadable();}
   @template.restore.head(visit, piece.clientName() + ", as it was on " + PageFormat.date(piece.backupTime()), java.util.List.of("/restore"))
   @template.kit.silent(model.silent())
-  @if(!RestorePointChoices.isWhole(piece))
+  @template.backups.warning(piece)
+  @if(!piece.facts().isWhole())
     <div class="notice warn gap">@template.kit.i("warn")<div><b>This backup is incomplete.</b> ${piece.lacks().isEmpty() ? "It has only " + String.join(", ", piece.sources()) : "It lacks much of " + String.join(", ", piece.lacks())}.</div></div>
-  @elseif(!model.backups().isEmpty() && !RestorePointChoices.isWhole(model.backups().getFirst()))
-    <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${PageFormat.date(model.backups().getFirst().backupTime())} is incomplete.</div></div>
+  @elseif(!model.backups().isEmpty() && model.backups().getFirst().backupTime().micros() > piece.backupTime().micros() && model.backups().getFirst().facts().label().compareTo(BackupLabel.INCOMPLETE) <= 0)
+    <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${PageFormat.date(model.backups().getFirst().backupTime())} is ${model.backups().getFirst().facts().labelWords()}.</div></div>
   @endif
   @if(!piece.dumps().isEmpty())
     <div class="notice gap">@template.kit.i("info")<div>This page restores a database, disk or guest as files. To restore it as what it was:@for(String dump : piece.dumps()) <a href="${PageLinks.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endfor</div></div>

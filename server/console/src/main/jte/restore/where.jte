@@ -11,7 +11,7 @@
     @template.restore.carried(piece.piece(), "folder", chosen.folder(), "")
     @for(String name : chosen.names())<input type="hidden" name="name" value="${name}">@endfor
     <p class="sentence"><b>${chosen.what()}</b> of ${piece.clientName()}, from the backup of <b>${PageFormat.date(piece.backupTime())}</b>.</p>
-    @if(BackupMark.warningOf(piece).isPresent())<div class="notice bad">@template.kit.i("warn")<div>This backup is ${BackupMark.warningOf(piece).get().word()}: its files may be encrypted.</div></div>@endif
+    @template.backups.warning(piece)
     @template.kit.error(model.error())
     <fieldset class="stack"><legend>Where to</legend>
       @if(model.clients().canTakeBack(piece))

@@ -1,6 +1,7 @@
 package io.holdfast.portal;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
@@ -187,19 +188,25 @@ public class OwnerRestoreController {
                 .toList();
     }
 
+    /** An owner has no option to ask for the last clean backup, so that is preselected after ransomware. */
+    private static RestorePointChoices points(PortalRequest stay, UUID client) {
+        var filter = new Requests.PieceFilter(client.toString(), POINTS);
+        BackupQuery query = BackupQuery.at(stay.now()).whole();
+        RestorePointChoices points =
+                RestorePointChoices.fetch(stay.api()::listPieces, filter, query);
+        return points.preselected().filter(backup -> !backup.facts().isClean()).isEmpty()
+                ? points
+                : RestorePointChoices.fetch(stay.api()::listPieces, filter, query.clean());
+    }
+
     private static Choice choice(PortalRequest stay, UUID id) {
         OwnerApi.Owned system = stay.system(id);
-        CatalogApi.PieceList known =
-                stay.api().listPieces(new Requests.PieceFilter(id.toString(), POINTS));
-        List<PieceView> points =
-                known.pieces().stream()
-                        .filter(point -> !RestorePointChoices.isGone(point))
-                        .toList();
+        RestorePointChoices known = points(stay, id);
         String wanted = stay.field("point");
         // A version of a file may be older than all that are listed.
         PieceView point =
                 (wanted.isEmpty()
-                                ? RestorePointChoices.best(points)
+                                ? known.shown()
                                 : Optional.of(wanted)
                                         .filter(text ->
                                                 text.matches(
@@ -219,7 +226,7 @@ public class OwnerRestoreController {
         return new Choice(
                 system,
                 others(stay, system),
-                points,
+                known.including(point),
                 known.silent(),
                 point,
                 stay.field("path"),

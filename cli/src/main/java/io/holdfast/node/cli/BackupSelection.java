@@ -1,7 +1,9 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
@@ -12,10 +14,9 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -29,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * the path.
  *
  * @param path below the piece's root; empty for all of it
- * @param passedOver the newest backup that was not chosen because it is incomplete
+ * @param remarks what the user must know of the choice, such as the newer backups that were skipped
  */
-record BackupSelection(PieceView piece, String path, Optional<PieceView> passedOver) {
+record BackupSelection(PieceView piece, String path, List<String> remarks) {
     /** What a command's help says of it. */
     static final String HELP =
             "The id of a backup or of its job, an id prefix, ID:/PATH, or CLIENT:/PATH"
@@ -39,10 +40,9 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
 
     private static final Pattern ID_PREFIX = Pattern.compile("(?i)[0-9a-f][0-9a-f-]{3,}");
     private static final int MOST_COUNTED = 5_000;
-    private static final Set<String> GONE = Set.of("EXPIRED", "LOST");
 
     BackupSelection(PieceView piece, String path) {
-        this(piece, path, Optional.empty());
+        this(piece, path, List.of());
     }
 
     /**
@@ -94,13 +94,10 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                     "Omit it, or name CLIENT:/PATH.");
         }
         String[] parts = text.split(":", 2);
-        Stream<PieceView> clean =
-                backupsOf(cluster, any.piece().client())
-                        .filter(backup -> BackupMark.warningOf(backup).isEmpty());
         return newest(
                 parts[0],
-                "clean backup",
-                clean,
+                true,
+                backupsOf(cluster, any.piece().client()),
                 parts.length > 1 ? parts[1] : "",
                 at,
                 cluster::note);
@@ -179,7 +176,7 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
     BackupSelection at(String meant) {
         return new BackupSelection(
                 piece,
-                below(piece.root(), pathOf(meant))
+                below(piece.root(), BackupQuery.pathOf(meant))
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
@@ -244,13 +241,12 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
             String path,
             @Nullable String at,
             Consumer<String> note) {
-        return newest(name, "backup", backups, path, at, note);
+        return newest(name, false, backups, path, at, note);
     }
 
-    /** @param wanted what the client lacks if none is found */
     private static BackupSelection newest(
             String name,
-            String wanted,
+            boolean clean,
             Stream<PieceView> backups,
             String path,
             @Nullable String at,
@@ -264,54 +260,58 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
         List<BackupSelection> all = having(backups, path);
         long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
         long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at, times);
-        List<BackupSelection> found =
-                staying(
-                        all.stream().filter(c -> c.piece().backupTime().micros() <= until).toList(),
-                        note);
-        long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
-        return found.stream()
-                .filter(c -> !c.lacks(path))
-                .filter(c -> !Moment.isToCome(c.piece().backupTime().micros(), now))
-                .findFirst()
-                .or(() -> found.stream().filter(c -> !c.lacks(path)).findFirst())
-                .or(() -> found.stream().findFirst())
-                .map(chosen -> chosen.among(found, path))
-                .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
-                                "Client "
-                                        + name
-                                        + " has no "
-                                        + wanted
-                                        + (path.isEmpty() ? "" : " of " + path)
-                                        + (at == null
-                                                ? ""
-                                                : " until " + CliFormat.time(Moment.of(until)))
-                                        + ".",
-                                "See: holdfast backups --client " + name + "."));
-    }
-
-    /** Those that nobody has expired; {@code all} come newest first. */
-    static List<BackupSelection> staying(List<BackupSelection> all, Consumer<String> note) {
-        if (!all.isEmpty() && all.getFirst().piece().ending()) {
-            note.accept(
-                    "Backup "
-                            + all.getFirst().piece().piece()
-                            + " is skipped: it was expired manually. To use it anyway, give its id.");
+        BackupQuery query = query(path).until(until);
+        BackupQuery.Choice<BackupSelection> choice =
+                (clean ? query.clean() : query).choose(all.stream(), one -> one.piece().facts());
+        List<String> remarks = new ArrayList<>();
+        choice.skipped().forEach((why, newer) -> remarks.add(skipped(newer.piece(), why)));
+        if (choice.backup().isEmpty()) {
+            remarks.forEach(note);
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "Client "
+                            + name
+                            + (clean ? " has no clean backup" : " has no backup")
+                            + (path.isEmpty() ? "" : " of " + path)
+                            + (at == null ? "" : " until " + CliFormat.time(Moment.of(until)))
+                            + ".",
+                    "See: holdfast backups --client " + name + ".");
         }
-        return all.stream().filter(c -> !c.piece().ending()).toList();
+        BackupSelection chosen = choice.backup().get();
+        if (clean && !chosen.piece().facts().isChecked()) {
+            remarks.addFirst("That backup is " + BackupLabel.NOT_CHECKED.explained() + ".");
+        }
+        return new BackupSelection(chosen.piece(), chosen.path(), remarks);
     }
 
-    /** This choice, with what was passed over for it; {@code all} come newest first. */
-    private BackupSelection among(List<BackupSelection> all, String meant) {
-        return new BackupSelection(
-                piece,
-                path,
-                all.stream()
-                        .takeWhile(c -> !c.equals(this))
-                        .filter(c -> c.lacks(meant))
-                        .map(BackupSelection::piece)
-                        .findFirst());
+    private static BackupQuery query(String path) {
+        return BackupQuery.at(Instant.now()).containing(path);
+    }
+
+    private static String skipped(PieceView backup, BackupQuery.Objection why) {
+        return "The newer backup of %s, id %s, is skipped: %s. To restore from it, name its id."
+                .formatted(
+                        CliFormat.time(backup.backupTime()),
+                        backup.piece(),
+                        switch (why) {
+                            case NOT_CHECKED -> "it was not checked for ransomware";
+                            case FUTURE -> "it is dated in the future";
+                            case INCOMPLETE -> "it is incomplete";
+                            case PARTIAL -> "it is only of " + String.join(", ", backup.sources());
+                            case NOT_CLEAN -> "it is " + backup.facts().label().word();
+                            case UNCONFIRMED ->
+                                    "it is unconfirmed, since its machine ("
+                                            + backup.facts().machineName()
+                                            + ") was not in service";
+                            case ENDING -> "it was expired manually";
+                        });
+    }
+
+    /** The backups of a source that may be chosen without their id, newest first. */
+    static List<BackupSelection> allowed(ClusterClient cluster, UUID client, String source) {
+        BackupQuery query = query(source);
+        return having(
+                backupsOf(cluster, client).filter(backup -> query.allows(backup.facts())), source);
     }
 
     /** The backups of a client that may have a path, newest first. */
@@ -329,29 +329,16 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
 
     /** Whether its data is still kept. */
     static boolean exists(PieceView backup) {
-        return !GONE.contains(backup.state());
+        return !backup.facts().isGone();
     }
 
     static List<BackupSelection> having(Stream<PieceView> backups, String meant) {
-        String path = pathOf(meant);
+        String path = BackupQuery.pathOf(meant);
+        BackupQuery query = query(meant);
         return (WalSource.isWal(meant) ? backups.sorted(WalBackupSelector.NEWEST_FIRST) : backups)
-                .filter(BackupSelection::exists)
-                .filter(p -> !WalSource.isType(p.type()) || WalSource.isWal(meant))
-                .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
+                .filter(p -> query.matches(p.facts()))
                 .flatMap(p -> below(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
                 .toList();
-    }
-
-    /** A backup of all files has no database. */
-    private static boolean mayHave(String source, String path) {
-        String at = Source.path(source);
-        return ClientResource.isIn(at, path)
-                || ClientResource.isIn(path, at)
-                        && (Source.isNamed(source) || !Source.isInFolder(path));
-    }
-
-    private static String pathOf(String meant) {
-        return Source.isNamed(meant) ? Source.path(Source.parse(meant).toString()) : meant;
     }
 
     /** What is meant, as a path on the client. */
@@ -367,25 +354,26 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                         + ", id "
                         + piece.piece()
                         + ".");
-        BackupMark.warningOf(piece)
-                .ifPresent(mark ->
-                        output.note(
-                                "That backup is "
-                                        + mark.word()
-                                        + ": its files may be encrypted. To restore the last clean one: holdfast restore "
-                                        + piece.clientName()
-                                        + " --last-clean --target DIR"));
-        passedOver.ifPresent(newer ->
-                output.note(
-                        "The newer backup of "
-                                + CliFormat.time(newer.backupTime())
-                                + ", id "
-                                + newer.piece()
-                                + ", is skipped: "
-                                + (newer.lacks().isEmpty()
-                                        ? "it is only of " + String.join(", ", newer.sources())
-                                        : "it is incomplete")
-                                + ". To restore from it, name its id."));
+        warnings().forEach(output::note);
+    }
+
+    /** What speaks against this backup, and which newer ones were skipped. */
+    List<String> warnings() {
+        BackupFacts facts = piece.facts();
+        List<String> warnings = new ArrayList<>();
+        if (!facts.isClean()) {
+            warnings.add(
+                    "That backup is "
+                            + facts.label().explained()
+                            + ". To restore the last clean one: holdfast restore "
+                            + piece.clientName()
+                            + " --last-clean --target DIR");
+        }
+        if (query(absolutePath()).isUnconfirmed(facts)) {
+            warnings.add("That backup is " + BackupLabel.UNCONFIRMED.explained() + ".");
+        }
+        warnings.addAll(remarks);
+        return warnings;
     }
 
     /** The named source that is meant; empty when files are. */
@@ -425,14 +413,6 @@ record BackupSelection(PieceView piece, String path, Optional<PieceView> passedO
                     "Name a path in it, or name no path after the client.");
         }
         return path + "/" + name;
-    }
-
-    /** Whether all that is meant is in a source that this backup does not have whole: an older one has more. */
-    private boolean lacks(String path) {
-        String meant = path.isEmpty() ? piece.root() : pathOf(path);
-        return path.isEmpty() && piece.optional().containsKey("partial")
-                || piece.lacks().stream()
-                        .anyMatch(source -> ClientResource.isIn(meant, Source.path(source)));
     }
 
     /** A path as it is below a source; empty when it is not there. */

@@ -2,11 +2,13 @@ package io.holdfast.node.cli;
 
 import io.holdfast.agent.orders.FileNameSearchPattern;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.extract.ManifestSearch;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -92,7 +94,11 @@ final class FindCommand extends ApiCommand {
                             .collect(Collectors.groupingBy(PieceView::client))
                             .values()) {
                 search.searchClient(
-                        at == null ? own : asItWas(own, TimeOptions.micros(at)),
+                        at == null
+                                ? own
+                                : BackupQuery.at(Instant.now())
+                                        .until(TimeOptions.micros(at))
+                                        .downToWhole(own, PieceView::facts),
                         backup -> {
                             PieceReader piece = backups.open(backup);
                             progress.show(
@@ -104,19 +110,6 @@ final class FindCommand extends ApiCommand {
             }
         }
         return show(search.view(limit), output);
-    }
-
-    /** Of backups, newest first: those until a time, down to the first that has all its client's sources. */
-    private static List<PieceView> asItWas(List<PieceView> backups, long micros) {
-        List<PieceView> until =
-                backups.stream().filter(backup -> backup.backupTime().micros() <= micros).toList();
-        long incomplete =
-                until.stream()
-                        .takeWhile(backup ->
-                                !backup.lacks().isEmpty()
-                                        || backup.optional().containsKey("partial"))
-                        .count();
-        return until.stream().limit(incomplete + 1).toList();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.proto.v1.SettingsDocument;
 import io.holdfast.chunk.Reference;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
 import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
@@ -236,7 +237,7 @@ final class GroupRestoreCommand extends ApiCommand {
         long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at);
         Predicate<PieceView> usable =
                 piece ->
-                        isKept(piece)
+                        BackupSelection.exists(piece)
                                 && piece.backupTime().micros() <= until
                                 && !tag(piece).isEmpty();
         Map<UUID, PieceView> named = new HashMap<>();
@@ -257,20 +258,20 @@ final class GroupRestoreCommand extends ApiCommand {
                 .map(model ->
                         Optional.ofNullable(named.get(model.id()))
                                 .or(() ->
-                                        PagedPieceFetcher.of(
-                                                        model.id().toString(),
-                                                        filter ->
-                                                                cluster.readNewest(
-                                                                        true,
-                                                                        api -> api.pieces(filter)))
-                                                .filter(usable)
-                                                .findFirst())
+                                        BackupQuery.at(Instant.now())
+                                                .newest(
+                                                        PagedPieceFetcher.of(
+                                                                        model.id().toString(),
+                                                                        filter ->
+                                                                                cluster.readNewest(
+                                                                                        true,
+                                                                                        api ->
+                                                                                                api
+                                                                                                        .pieces(
+                                                                                                                filter)))
+                                                                .filter(usable)))
                                 .orElseThrow(() -> noBackup(model.name(), at)))
                 .toList();
-    }
-
-    private static boolean isKept(PieceView piece) {
-        return !List.of("EXPIRED", "LOST").contains(piece.state());
     }
 
     /** A backup that is made now would not be of an earlier time. */
@@ -414,7 +415,7 @@ final class GroupRestoreCommand extends ApiCommand {
     private static Optional<ReadGrantInputs> ifKept(ClusterClient cluster, UUID piece) {
         try {
             return Optional.of(cluster.read(api -> api.piece(piece)))
-                    .filter(GroupRestoreCommand::isKept)
+                    .filter(BackupSelection::exists)
                     .map(view ->
                             cluster.read(api -> ReadGrantInputs.prepare(api, List.of(view)))
                                     .getFirst());

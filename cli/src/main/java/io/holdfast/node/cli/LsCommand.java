@@ -79,6 +79,7 @@ final class LsCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws Exception {
         BackupSelection choice = BackupSelection.find(cluster, what, at);
+        choice.warnings().forEach(output::note);
         UUID piece = choice.piece().piece();
         String path = path(choice);
         String grant =

@@ -78,7 +78,9 @@ final class MountCommand extends BackupReadCommand {
         BackupNamespace.Opener opener =
                 backup -> {
                     PieceReader piece = backups.open(backup);
-                    if (warnOfOmissions(backup, piece, List.of(), output) > 0) {
+                    List<String> warnings = new BackupSelection(backup, "").warnings();
+                    warnings.forEach(output::note);
+                    if (warnOfOmissions(backup, piece, List.of(), output) + warnings.size() > 0) {
                         output.note(
                                 "That is the backup of "
                                         + backup.clientName()

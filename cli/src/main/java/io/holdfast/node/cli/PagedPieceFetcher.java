@@ -1,15 +1,12 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupPages;
 import io.holdfast.node.api.CatalogApi;
-import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests.PieceFilter;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -46,33 +43,6 @@ final class PagedPieceFetcher {
     /** Newest first, each once. The next answer is asked for when the stream gets there. */
     static Stream<PieceView> of(
             @Nullable String client, Function<PieceFilter, List<PieceView>> ask) {
-        Set<UUID> seen = new HashSet<>();
-        return Stream.iterate(
-                        ask.apply(new PieceFilter(client, PieceFilter.MOST)),
-                        page -> !page.isEmpty(),
-                        page -> after(page, client, ask))
-                .flatMap(List::stream)
-                .filter(piece -> seen.add(piece.piece()));
-    }
-
-    /** Begins with the moment at which a page has ended: more pieces may be of it. */
-    private static List<PieceView> after(
-            List<PieceView> page,
-            @Nullable String client,
-            Function<PieceFilter, List<PieceView>> ask) {
-        if (page.size() < PieceFilter.MOST) {
-            return List.of();
-        }
-        Moment oldest = page.getLast().backupTime();
-        List<PieceView> next =
-                ask.apply(new PieceFilter(client, PieceFilter.MOST, false, oldest.micros()));
-        if (next.size() >= PieceFilter.MOST
-                && next.getLast().backupTime().micros() >= oldest.micros()) {
-            throw new CliException(
-                    ExitCode.FAILED,
-                    "The node does not list the backups before " + CliFormat.time(oldest) + ".",
-                    "Upgrade it, or name a backup by its full id.");
-        }
-        return next;
+        return BackupPages.from(new PieceFilter(client, PieceFilter.MOST), ask);
     }
 }

@@ -45,6 +45,9 @@ final class PitrBackupSelector {
                                         cluster, newest.piece().client(), base, dryRun));
         Optional<BackupSelection> shipped =
                 wal.isEmpty() ? Optional.empty() : wal.get().find(until);
+        if (shipped.isPresent()) {
+            newest.remarks().forEach(cluster::note);
+        }
         if (until.isEmpty()) {
             BackupSelection latest =
                     shipped.map(found -> wal.orElseThrow().later(found, newest)).orElse(newest);
@@ -66,7 +69,7 @@ final class PitrBackupSelector {
         Instant moment = until.get();
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
         List<BackupSelection> all =
-                BackupSelection.having(cluster, newest.piece().client(), source.toString());
+                BackupSelection.allowed(cluster, newest.piece().client(), source.toString());
         Optional<BackupSelection> running =
                 all.stream()
                         .filter(c -> c.piece().backupTime().micros() < micros)

@@ -1,6 +1,5 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -177,11 +176,7 @@ final class RestoreCommand extends ApiCommand {
                 Source.isNamed(into) && choice.named().isPresent() && include.isEmpty()
                         ? List.of()
                         : choice.within(include);
-        if (at != null
-                || what.contains(":")
-                || lastClean
-                || choice.passedOver().isPresent()
-                || BackupMark.warningOf(choice.piece()).isPresent()) {
+        if (at != null || what.contains(":") || lastClean || !choice.warnings().isEmpty()) {
             choice.tell(output);
         }
         if (at == null && until == null && choice.isNamedByClient(what)) {

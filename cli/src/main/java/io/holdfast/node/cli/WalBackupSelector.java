@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
@@ -7,6 +8,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.JobKind;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
@@ -69,12 +71,35 @@ final class WalBackupSelector {
                         .isPresent()) {
             return found;
         }
-        finishNewestJob(moment);
+        finishJobs(moment);
         return moment.isPresent() ? covering(moment.get()) : newest();
     }
 
     Optional<BackupSelection> newest() {
-        return all().stream().findFirst();
+        return inServiceAt(Instant.MAX).stream().findFirst();
+    }
+
+    /**
+     * The WAL of the machine that made the last confirmed backup before a moment. The machine before it may have shipped beyond the takeover,
+     * as at a site that was cut off.
+     */
+    private List<BackupSelection> inServiceAt(Instant moment) {
+        List<BackupSelection> all = all();
+        Optional<Site> machine =
+                Stream.concat(
+                                all.stream(),
+                                BackupSelection.allowed(cluster, client, WalSource.baseOf(source))
+                                        .stream())
+                        .map(BackupSelection::piece)
+                        .filter(backup ->
+                                instant(backup.backupTime()).isBefore(moment)
+                                        && !backup.lacks().contains(WalSource.baseOf(source)))
+                        .min(NEWEST_FIRST)
+                        .filter(backup -> backup.optional().containsKey(BackupFacts.MACHINE))
+                        .flatMap(backup -> backup.facts().machine());
+        return all.stream()
+                .filter(wal -> machine.isEmpty() || wal.piece().facts().machine().equals(machine))
+                .toList();
     }
 
     /** Why no listed WAL has a moment, and which moments are nearest; empty if there is no WAL. */
@@ -123,7 +148,7 @@ final class WalBackupSelector {
             return wal;
         }
         List<BackupSelection> afterBase =
-                all().stream()
+                inServiceAt(Instant.MAX).stream()
                         .filter(one ->
                                 !WalSource.coveredUntil(one.piece().optional()).isBefore(baseEnd))
                         .toList();
@@ -174,27 +199,24 @@ final class WalBackupSelector {
     }
 
     private List<BackupSelection> all() {
-        return BackupSelection.having(cluster, client, source).stream()
-                .filter(backup -> !backup.piece().ending())
-                .toList();
+        return BackupSelection.allowed(cluster, client, source);
     }
 
     /** The newest WAL that has a moment. Refuses if other WAL of that moment, or the last base backup before it, is of another history. */
     private Optional<BackupSelection> covering(Instant moment) {
         SequencedMap<Instant, BackupSelection> byBaseEnd = new LinkedHashMap<>();
-        all().forEach(backup ->
-                coverage(backup)
-                        .filter(span -> span.has(moment))
-                        .ifPresent(span -> byBaseEnd.putIfAbsent(span.from(), backup)));
+        inServiceAt(moment)
+                .forEach(backup ->
+                        coverage(backup)
+                                .filter(span -> span.has(moment))
+                                .ifPresent(span -> byBaseEnd.putIfAbsent(span.from(), backup)));
         if (byBaseEnd.isEmpty()) {
             return Optional.empty();
         }
         Map.Entry<Instant, BackupSelection> chosen = byBaseEnd.pollFirstEntry();
         List<BackupSelection> others = new ArrayList<>(byBaseEnd.values());
-        BackupSelection.having(cluster, client, WalSource.baseOf(source)).stream()
-                .filter(base ->
-                        !base.piece().ending()
-                                && instant(base.piece().backupTime()).isBefore(moment))
+        BackupSelection.allowed(cluster, client, WalSource.baseOf(source)).stream()
+                .filter(base -> instant(base.piece().backupTime()).isBefore(moment))
                 .limit(1)
                 .filter(base ->
                         DumpNotes.of(cluster, base)
@@ -211,17 +233,22 @@ final class WalBackupSelector {
         return Optional.of(chosen.getValue());
     }
 
-    private void finishNewestJob(Optional<Instant> moment) throws InterruptedException {
-        Optional<JobView> newest =
+    private void finishJobs(Optional<Instant> moment) throws InterruptedException {
+        List<JobView> jobs =
                 cluster
                         .read(api -> api.jobs(new Requests.JobFilter(client.toString(), null, 200)))
                         .stream()
                         .filter(this::shipsSource)
-                        .findFirst();
-        if (newest.isEmpty()) {
-            return;
+                        .toList();
+        // Both of the client's machines may be shipping.
+        List<JobView> open =
+                jobs.stream().filter(job -> job.state() == JobView.State.OPEN).toList();
+        for (JobView job : open.isEmpty() ? jobs.stream().limit(1).toList() : open) {
+            finish(job, moment);
         }
-        JobView job = newest.get();
+    }
+
+    private void finish(JobView job, Optional<Instant> moment) throws InterruptedException {
         // Ending it pauses the shipping, so that is not done for a moment long before it.
         Instant oldest = instant(job.started()).minus(Duration.ofHours(1));
         if (job.state() == JobView.State.OPEN && moment.filter(oldest::isAfter).isEmpty()) {

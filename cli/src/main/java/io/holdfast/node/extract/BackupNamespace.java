@@ -7,8 +7,9 @@ import com.google.common.collect.Iterators;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.TextNames;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.standard.WalSource;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
@@ -33,6 +34,7 @@ import java.util.stream.Collectors;
  */
 public final class BackupNamespace {
     private static final String LATEST = "latest";
+    private static final String LAST_CLEAN = "last-clean";
     private static final int CACHED_PATHS = 100_000;
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT)
@@ -73,12 +75,13 @@ public final class BackupNamespace {
         Map<String, List<PieceView>> byClient =
                 backups.stream()
                         .collect(Collectors.groupingBy(b -> b.clientName().replace('/', '_')));
-        byClient.forEach((client, own) -> top.items().put(client, clientFolder(own)));
+        byClient.forEach((client, own) ->
+                top.items().put(client, clientFolder(own, BackupQuery.at(now).whole())));
     }
 
-    private static Folder clientFolder(List<PieceView> backups) {
+    private static Folder clientFolder(List<PieceView> backups, BackupQuery query) {
         Folder client = new Folder(time(backups.getFirst()), new TreeMap<>());
-        int bestRank = 0;
+        Map<UUID, Link> links = new HashMap<>();
         for (PieceView backup : backups.reversed()) {
             String name = TIME.format(time(backup));
             name += client.items().containsKey(name) ? "_" + backup.piece() : "";
@@ -88,20 +91,23 @@ public final class BackupNamespace {
                 item = new Folder(time(backup), Map.of(above, item));
             }
             client.items().put(name, item);
-            if (rank(backup) >= bestRank) {
-                bestRank = rank(backup);
-                client.items().put(LATEST, new Link(time(backup), name));
+            Link link = new Link(time(backup), name);
+            links.put(backup.piece(), link);
+            BackupLabel label = backup.facts().label();
+            if (label.isWarning()) {
+                client.items().put(name + "." + label.word(), link);
             }
         }
-        return client;
-    }
-
-    /** {@code latest} is the newest backup of the highest rank: a whole one, else one that lacks something, else one of some sources. */
-    private static int rank(PieceView backup) {
-        if (WalSource.isType(backup.type()) || backup.ending()) {
-            return 0;
+        Optional<PieceView> latest = query.newest(backups.stream());
+        latest.map(backup -> links.get(backup.piece()))
+                .ifPresent(link -> client.items().put(LATEST, link));
+        if (latest.isPresent() && !latest.get().facts().isClean()) {
+            query.clean()
+                    .newest(backups.stream())
+                    .map(backup -> links.get(backup.piece()))
+                    .ifPresent(link -> client.items().put(LAST_CLEAN, link));
         }
-        return backup.optional().containsKey("partial") ? 1 : backup.lacks().isEmpty() ? 3 : 2;
+        return client;
     }
 
     private static Instant time(PieceView backup) {

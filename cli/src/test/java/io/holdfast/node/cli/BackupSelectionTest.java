@@ -7,11 +7,10 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
-import io.holdfast.web.model.RestorePointChoices;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BackupSelectionTest {
@@ -69,14 +68,15 @@ class BackupSelectionTest {
     void whatSomebodyHasExpiredIsNotTheNewestBackup() {
         BackupSelection thiefs = choice("", "ENDING");
         BackupSelection good = choice("");
-        List<String> notes = new ArrayList<>();
 
-        assertThat(BackupSelection.staying(List.of(thiefs, good), notes::add))
-                .containsExactly(good);
-        assertThat(BackupSelection.staying(List.of(good, thiefs), notes::add))
-                .containsExactly(good);
-        assertThat(notes).singleElement().asString().contains("skipped");
-        assertThat(RestorePointChoices.best(List.of(thiefs.piece(), good.piece())))
-                .contains(good.piece());
+        BackupSelection older =
+                BackupSelection.newest(
+                        "db1", Stream.of(thiefs.piece(), good.piece()), "", null, _ -> {});
+        assertThat(older.piece()).isEqualTo(good.piece());
+        assertThat(older.warnings()).singleElement().asString().contains("skipped");
+        assertThat(
+                        BackupSelection.newest(
+                                "db1", Stream.of(good.piece(), thiefs.piece()), "", null, _ -> {}))
+                .isEqualTo(good);
     }
 }

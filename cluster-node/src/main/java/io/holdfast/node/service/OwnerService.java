@@ -2,6 +2,7 @@ package io.holdfast.node.service;
 
 import com.google.common.collect.Maps;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
@@ -18,6 +19,7 @@ import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.OwnerRestoreParams;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.OwnerPortalData;
@@ -126,6 +128,9 @@ public final class OwnerService implements OwnerApi {
         Optional<Moment> until =
                 said.filter(Judgement::satisfied)
                         .filter(j -> j.test().source().equals(view.sourcePath()))
+                        .filter(j ->
+                                BackupMarks.of(state, client.id())
+                                        .isCleanAt(j.test().point().micros()))
                         .map(j -> RestoreTestVerdicts.until(j.test().began().micros(), view));
         long judged = said.map(j -> j.test().began().micros()).orElse(0L);
         return new Owned(
@@ -259,6 +264,12 @@ public final class OwnerService implements OwnerApi {
             throw refused(
                     "a restore that has failed, or of a backup that lacks something, certifies nothing",
                     "Say that you are not satisfied, or test again");
+        }
+        BackupLabel label = pieces.piece(test.piece()).facts().label();
+        if (judgement.satisfied() && label.isWarning()) {
+            throw refused(
+                    "a backup that is " + label.word() + " certifies nothing",
+                    "Test another backup");
         }
         Optional<Resource> before =
                 log.state().resource(test.job()).map(VersionedResource::resource);

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param keptAt the sites where it has not expired, {@code local} and {@code dr}; one alone when the policy lets
  *     that one keep longer, none when it is EXPIRED
  * @param optional the vendor's fields: {@code job}, {@code epoch}, {@code root}, {@code files}, {@code sources}, {@code
- *     lacks}, {@code stored}, {@code changes}, ...; and {@code mark} if it is {@code suspect}, {@code bad} or {@code good}
+ *     lacks}, {@code stored}, {@code changes}, {@code machine}, {@code unconfirmed}, {@code label}, ...; and {@code mark} if it is {@code suspect}, {@code bad} or {@code good}
  */
 public record PieceView(
         UUID piece,
@@ -59,6 +59,11 @@ public record PieceView(
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));
     }
 
+    /** What decides the backup's label, and whether it is chosen. */
+    public BackupFacts facts() {
+        return BackupFacts.of(this);
+    }
+
     /** The path that the top of its tree has: {@code /postgres:/orders} of {@code postgres://orders}. */
     public String root() {
         return Source.path(dataPiece);
@@ -66,7 +71,7 @@ public record PieceView(
 
     /** What was backed up: several paths, where {@link #dataPiece} is only the folder that they are in. */
     public List<String> sources() {
-        return optional.getOrDefault("sources", dataPiece).lines().toList();
+        return facts().sources();
     }
 
     /** The sources that it has as dumps, of databases for example: as files they do not come back as what they were. */
@@ -78,12 +83,12 @@ public record PieceView(
 
     /** Which of the sources it should have and does not have whole: a disk was not mounted, for example. */
     public List<String> lacks() {
-        return optional.getOrDefault("lacks", "").lines().toList();
+        return facts().lacks();
     }
 
     /** Whether it was expired manually, for example as compromised, and that can still be undone. */
     public boolean ending() {
-        return state.equals("ENDING");
+        return facts().isEnding();
     }
 
     /** The bytes that it sent, after deduplication and compression; empty when its row does not say. */

@@ -1,12 +1,12 @@
 package io.holdfast.web.model;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.web.page.PageLinks;
 import java.util.List;
 import java.util.Locale;
@@ -31,23 +31,19 @@ public record ChangesPageModel(
     public static ChangesPageModel ask(
             NodeApi api, PieceView newer, String since, String folder, int skip) {
         String path = folder.isEmpty() ? newer.root() : folder;
-        List<PieceView> earlier =
-                api
-                        .listPieces(
-                                new Requests.PieceFilter(
-                                        newer.client().toString(),
-                                        MOST_OFFERED,
-                                        true,
-                                        newer.backupTime().micros() - 1))
-                        .pieces()
-                        .stream()
-                        .filter(backup ->
-                                !RestorePointChoices.isGone(backup)
-                                        && ClientResource.isIn(path, backup.root()))
-                        .toList();
+        RestorePointChoices choices =
+                RestorePointChoices.fetch(
+                        api::listPieces,
+                        new Requests.PieceFilter(
+                                newer.client().toString(),
+                                MOST_OFFERED,
+                                true,
+                                newer.backupTime().micros() - 1),
+                        BackupQuery.at(newer.backupTime().micros()).containing(path).whole());
+        List<PieceView> earlier = choices.offered();
         PieceView older =
                 (since.isEmpty()
-                                ? RestorePointChoices.best(earlier)
+                                ? choices.shown()
                                 : earlier.stream()
                                         .filter(backup -> backup.piece().toString().equals(since))
                                         .findFirst())

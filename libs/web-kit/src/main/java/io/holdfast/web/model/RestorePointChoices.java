@@ -1,42 +1,78 @@
 package io.holdfast.web.model;
 
-import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupPages;
+import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Sizes;
+import io.holdfast.standard.Site;
 import io.holdfast.web.page.PageFormat;
-import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
-/** Ranks and labels the backups that a restore page offers. */
-public final class RestorePointChoices {
-    private RestorePointChoices() {}
-
-    /** Of backups, newest first: the first that has all its client's sources whole, or else the first. One that is to expire comes last. */
-    public static Optional<PieceView> best(List<PieceView> backups) {
-        return backups.stream()
-                .sorted(
-                        Comparator.comparing(PieceView::ending)
-                                .thenComparing(backup -> !isWhole(backup)))
-                .findFirst();
+/**
+ * The backups that a restore page offers.
+ *
+ * @param offered newest first, without WAL; includes the preselected one
+ * @param preselected empty if the query allows none
+ * @param silent the catalogs that did not answer
+ */
+public record RestorePointChoices(
+        List<PieceView> offered, Optional<PieceView> preselected, List<CatalogApi.Silent> silent) {
+    /** Lists as many backups as the filter's limit, and reads on until the query has its answer. */
+    public static RestorePointChoices fetch(
+            Function<Requests.PieceFilter, CatalogApi.PieceList> api,
+            Requests.PieceFilter filter,
+            BackupQuery query) {
+        Map<Requests.PieceFilter, CatalogApi.PieceList> pages = new LinkedHashMap<>();
+        Function<Requests.PieceFilter, List<PieceView>> cached =
+                page -> pages.computeIfAbsent(page, api).pieces();
+        Optional<PieceView> chosen = query.newest(BackupPages.from(filter, cached));
+        List<PieceView> offered =
+                Stream.concat(
+                                BackupPages.from(filter, cached)
+                                        .filter(backup -> query.matches(backup.facts()))
+                                        .limit(filter.limit()),
+                                chosen.stream())
+                        .distinct()
+                        .toList();
+        return new RestorePointChoices(
+                offered,
+                chosen,
+                pages.values().stream()
+                        .flatMap(page -> page.silent().stream())
+                        .distinct()
+                        .toList());
     }
 
-    /** Whether a backup has all its client's sources whole. */
-    public static boolean isWhole(PieceView backup) {
-        return backup.lacks().isEmpty() && !backup.optional().containsKey("partial");
+    /** The backup on which a page opens. If none may be preselected, it shows the newest with its label. */
+    public Optional<PieceView> shown() {
+        return preselected.or(() -> offered.stream().findFirst());
+    }
+
+    /** The offered backups, and one that the user has named if it is not among them. */
+    public List<PieceView> including(PieceView named) {
+        return offered.stream().anyMatch(backup -> backup.piece().equals(named.piece()))
+                ? offered
+                : Stream.concat(offered.stream(), Stream.of(named)).toList();
     }
 
     /** A backup in a list of them. */
     public static String label(PieceView backup) {
-        return PageFormat.exact(backup.backupTime())
-                + ", "
-                + Sizes.of(backup.sizeBytes())
-                + (isWhole(backup) ? "" : ", incomplete")
-                + BackupMark.warningOf(backup).map(mark -> ", " + mark.word()).orElse("");
+        return PageFormat.exact(backup.backupTime()) + ", " + details(backup);
     }
 
-    /** Whether it is still listed, and cannot be restored. */
-    public static boolean isGone(PieceView point) {
-        return List.of("LOST", "EXPIRED").contains(point.state());
+    /** The size and labels of a backup, and whether a stand-in made it. */
+    public static String details(PieceView backup) {
+        BackupFacts facts = backup.facts();
+        return Sizes.of(backup.sizeBytes())
+                + (facts.machine().equals(Optional.of(Site.DR)) ? ", stand-in, " : ", ")
+                + facts.labelWords();
     }
 }

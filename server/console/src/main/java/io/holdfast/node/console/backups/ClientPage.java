@@ -22,7 +22,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.WalSource;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
-import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.page.PageFormat;
 import io.holdfast.web.page.PageLinks;
 import java.time.LocalDate;
@@ -147,7 +146,7 @@ public record ClientPage(
 
     /** Where a point is. */
     public String where(PieceView point) {
-        if (RestorePointChoices.isGone(point)) {
+        if (point.facts().isGone()) {
             return Letters.lower(point.state());
         }
         if (isCopied(point) && !isAtBoth(point)) {

@@ -1,8 +1,7 @@
 package io.holdfast.node.console.restore;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupMark;
-import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
@@ -15,13 +14,11 @@ import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.model.RestoreSelection;
 import io.holdfast.web.page.DownloadResponse;
-import io.holdfast.web.page.PageFormat;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Fetches the data for the first two restore steps. An unreachable agent or catalog is reported on the page. One per request. */
@@ -55,7 +52,8 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
     PieceView newest() {
         String client = visit.field("client").strip();
         String day = visit.field("day");
-        return RestorePointChoices.best(backups(listed(client, day.isEmpty() ? null : endOf(day))))
+        return choices(client, day.isEmpty() ? null : endOf(day), query())
+                .shown()
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -68,23 +66,12 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
     /** The client's newest backup that is neither suspect nor bad. */
     PieceView lastClean() {
         String client = visit.field("client").strip();
-        var listed =
-                visit.api()
-                        .listPieces(
-                                new Requests.PieceFilter(
-                                        client, Requests.PieceFilter.MOST, true, null));
-        return RestorePointChoices.best(
-                        backups(listed).stream()
-                                .filter(backup -> BackupMark.warningOf(backup).isEmpty())
-                                .toList())
+        return choices(client, null, query().clean())
+                .preselected()
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
-                                "None of the newest "
-                                        + PageFormat.count(listed.pieces().size(), "backup")
-                                        + " of "
-                                        + client
-                                        + " is clean.",
+                                "No backup of " + client + " is clean.",
                                 "Choose one on its page under Clients."));
     }
 
@@ -93,16 +80,15 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                 Instant.EPOCH, TimeParser.parse(day, visit.now(), ZoneId.systemDefault()).last());
     }
 
-    private CatalogApi.PieceList listed(String client, @Nullable Long until) {
-        return visit.api()
-                .listPieces(
-                        new Requests.PieceFilter(client, RestoreJobPageModel.ROWS, true, until));
+    private BackupQuery query() {
+        return BackupQuery.at(visit.now()).whole();
     }
 
-    private static List<PieceView> backups(CatalogApi.PieceList listed) {
-        return listed.pieces().stream()
-                .filter(piece -> !Set.of("EXPIRED", "LOST").contains(piece.state()))
-                .toList();
+    private RestorePointChoices choices(String client, @Nullable Long until, BackupQuery query) {
+        return RestorePointChoices.fetch(
+                visit.api()::listPieces,
+                new Requests.PieceFilter(client, RestoreJobPageModel.ROWS, true, until),
+                query);
     }
 
     RestoreBrowsePage browse(PieceView piece) throws IOException {
@@ -117,10 +103,13 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
         }
         boolean answers =
                 via.isEmpty() && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
-        CatalogApi.PieceList listed = listed(piece.client().toString(), null);
-        List<PieceView> backups = backups(listed);
+        BackupQuery query = piece.facts().isLog() ? query().containing(piece.dataPiece()) : query();
+        RestorePointChoices listed = choices(piece.client().toString(), null, query);
+        List<PieceView> backups = listed.offered();
         if (backups.stream().noneMatch(other -> other.piece().equals(piece.piece()))) {
-            backups = backups(listed(piece.client().toString(), piece.backupTime().micros()));
+            backups =
+                    choices(piece.client().toString(), piece.backupTime().micros(), query)
+                            .offered();
         }
         int skip = Math.clamp(RestorePageController.number(visit, "skip"), 0, entries.size());
         return new RestoreBrowsePage(

@@ -1,0 +1,161 @@
+package io.holdfast.node.api;
+
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What {@link BackupQuery} and the labels need to know of a backup, read from a view or a catalog row.
+ *
+ * @param state as {@link PieceView#state}
+ * @param fields as {@link PieceView#optional}
+ */
+public record BackupFacts(
+        String dataPiece, String type, long timeMicros, String state, Map<String, String> fields) {
+    /** The field with the host that was backed up. Imports and backups of releases before 0.4 lack it. */
+    public static final String MACHINE = "machine";
+
+    /** The field that is present if the {@link #MACHINE} is the client's stand-in. */
+    public static final String STAND_IN = "standIn";
+
+    /** The field that is present if the original machine was backed up while DR was active. */
+    public static final String OWN_AGENT = "ownAgent";
+
+    /** The field with the sources, one per line, for which the machine was not in service. */
+    public static final String UNCONFIRMED = "unconfirmed";
+
+    /** The state of a backup that was found in a bare store. */
+    public static final String IN_STORE = "IN_STORE";
+
+    /** Reads a view. */
+    public static BackupFacts of(PieceView backup) {
+        return new BackupFacts(
+                backup.dataPiece(),
+                backup.type(),
+                backup.backupTime().micros(),
+                backup.state(),
+                backup.optional());
+    }
+
+    /** Reads a row alone. Its expiry, its mark and whether it is confirmed by now are only in the cluster state. */
+    public static BackupFacts of(CatalogRecord row) {
+        return new BackupFacts(
+                row.dataPiece(), row.type(), row.backupTimeMicros(), "NORMAL", row.optional());
+    }
+
+    /** Whether the backup is still listed, but cannot be restored. */
+    public boolean isGone() {
+        return state.equals("EXPIRED") || state.equals("LOST");
+    }
+
+    /** Whether the backup's expiry is announced, and can still be undone. */
+    public boolean isEnding() {
+        return state.equals("ENDING");
+    }
+
+    /** Whether the backup is shipped WAL. */
+    public boolean isLog() {
+        return WalSource.isType(type);
+    }
+
+    /** Whether the backup was ordered for only some of its client's sources. */
+    public boolean isPartial() {
+        return fields.containsKey("partial");
+    }
+
+    /** Whether the backup has all of its client's sources. Single files may be missing. */
+    public boolean isWhole() {
+        return !isPartial() && lacks().isEmpty();
+    }
+
+    /** Whether the backup is neither suspect nor bad. */
+    public boolean isClean() {
+        return !isMarked(BackupMark.SUSPECT) && !isMarked(BackupMark.BAD);
+    }
+
+    private boolean isMarked(BackupMark mark) {
+        return mark.word().equals(fields.get(BackupMark.FIELD));
+    }
+
+    /** Whether the backup's files were checked for ransomware. Dumps are exempt, if their job's outcome is known. */
+    public boolean isChecked() {
+        if (isMarked(BackupMark.GOOD)) {
+            return true;
+        }
+        return type.startsWith(Source.FILES + "/") || type.startsWith("mixed/")
+                ? FileChanges.of(fields).filter(changes -> !changes.partial()).isPresent()
+                : !state.equals(IN_STORE) || fields.containsKey(CatalogRecord.STORED);
+    }
+
+    /** The paths and named sources that were backed up. */
+    public List<String> sources() {
+        return fields.getOrDefault(CatalogRecord.SOURCES, dataPiece).lines().toList();
+    }
+
+    /** The sources that are missing, or have shrunk. */
+    public List<String> lacks() {
+        return fields.getOrDefault("lacks", "").lines().toList();
+    }
+
+    /** The sources for which the machine was not in service. */
+    public List<String> unconfirmed() {
+        return fields.getOrDefault(UNCONFIRMED, "").lines().toList();
+    }
+
+    /** The site of the machine that was backed up: DR for a stand-in. Empty if the row does not say. */
+    public Optional<Site> machine() {
+        if (fields.containsKey(MACHINE) || fields.containsKey(OWN_AGENT)) {
+            return Optional.of(fields.containsKey(STAND_IN) ? Site.DR : Site.LOCAL);
+        }
+        return Stream.of(Site.LOCAL, Site.DR)
+                .filter(site -> fields.getOrDefault("epoch", "").endsWith("." + site.word()))
+                .findFirst();
+    }
+
+    /** The machine as lists show it: {@code db1.example}, {@code stand-in 10.50.4.22}, or {@code -}. */
+    public String machineName() {
+        if (fields.containsKey(CatalogRecord.IMPORTED)) {
+            return "-";
+        }
+        return machine()
+                .map(site ->
+                        site == Site.DR
+                                ? ("stand-in " + fields.getOrDefault(MACHINE, "")).strip()
+                                : fields.getOrDefault(MACHINE, "original"))
+                .orElse("-");
+    }
+
+    /** The labels that apply, worst first; never none. */
+    public List<BackupLabel> labels() {
+        List<BackupLabel> labels = new ArrayList<>();
+        if (!isClean()) {
+            labels.add(isMarked(BackupMark.BAD) ? BackupLabel.BAD : BackupLabel.SUSPECT);
+        }
+        if (!unconfirmed().isEmpty()) {
+            labels.add(BackupLabel.UNCONFIRMED);
+        }
+        if ((!isWhole() && !isLog()) || new CatalogOmissions(type, fields).warning().isPresent()) {
+            labels.add(BackupLabel.INCOMPLETE);
+        }
+        return labels.isEmpty()
+                ? List.of(isChecked() ? BackupLabel.GOOD : BackupLabel.NOT_CHECKED)
+                : labels;
+    }
+
+    /** The worst label. */
+    public BackupLabel label() {
+        return labels().getFirst();
+    }
+
+    /** The labels as lists show them. */
+    public String labelWords() {
+        return labels().stream().map(BackupLabel::word).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,48 @@
+package io.holdfast.node.api;
+
+import io.holdfast.node.api.Requests.PieceFilter;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Lists backups page by page, so that no query ends at the limit of one answer. */
+public final class BackupPages {
+    private BackupPages() {}
+
+    /** The backups from a first page on, newest first and each once. A further page is fetched when the stream reaches it. */
+    public static Stream<PieceView> from(
+            PieceFilter first, Function<PieceFilter, List<PieceView>> fetch) {
+        Set<UUID> seen = new HashSet<>();
+        return Stream.iterate(
+                        new Page(first, fetch.apply(first)),
+                        page -> !page.backups().isEmpty(),
+                        page -> page.next(fetch))
+                .flatMap(page -> page.backups().stream())
+                .filter(backup -> seen.add(backup.piece()));
+    }
+
+    private record Page(PieceFilter filter, List<PieceView> backups) {
+        /** The next page begins at this one's last time, which more backups may share. */
+        Page next(Function<PieceFilter, List<PieceView>> fetch) {
+            if (backups.size() < filter.limit()) {
+                return new Page(filter, List.of());
+            }
+            Moment oldest = backups.getLast().backupTime();
+            PieceFilter older =
+                    new PieceFilter(
+                            filter.client(), PieceFilter.MOST, filter.partial(), oldest.micros());
+            List<PieceView> next = fetch.apply(older);
+            if (next.size() >= PieceFilter.MOST
+                    && next.getLast().backupTime().micros() >= oldest.micros()) {
+                throw new ApiException(
+                        ApiException.Kind.FAILED,
+                        "The node does not list the backups before " + oldest,
+                        "Upgrade it, or name a backup by its full id");
+            }
+            return new Page(older, next);
+        }
+    }
+}

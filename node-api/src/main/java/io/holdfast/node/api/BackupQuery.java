@@ -1,0 +1,196 @@
+package io.holdfast.node.api;
+
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Decides which of a client's backups is meant when nobody names one. Commands, pages, mounts and rehearsals all ask this. Pure.
+ *
+ * <p>A backup that is gone, ending or unconfirmed is never chosen, and WAL only by its own name. A backup that is incomplete or dated in
+ * the future is chosen only if there is no better one.
+ */
+public final class BackupQuery {
+    /** Why a backup is passed over, from the weakest reason to the strongest. */
+    public enum Objection {
+        /** A clean backup is wanted, and this one was not compared. */
+        NOT_CHECKED,
+        /** It is dated in the future. */
+        FUTURE,
+        /** It lacks what is wanted. */
+        INCOMPLETE,
+        /** It was ordered for only some sources. */
+        PARTIAL,
+        /** A clean backup is wanted. */
+        NOT_CLEAN,
+        /** Its machine was not in service. */
+        UNCONFIRMED,
+        /** Its expiry is announced. */
+        ENDING;
+
+        private boolean excludes() {
+            return compareTo(NOT_CLEAN) >= 0;
+        }
+    }
+
+    /**
+     * The answer to a query.
+     *
+     * @param skipped for each objection, the newest backup that was passed over for it
+     */
+    public record Choice<T>(Optional<T> backup, Map<Objection, T> skipped) {}
+
+    /** Asks for any backup, for a caller without a clock: none counts as dated in the future. */
+    public static final BackupQuery UNDATED = at(Long.MAX_VALUE / 2);
+
+    private final long nowMicros;
+    private final String wanted;
+    private final long untilMicros;
+    private final boolean clean;
+    private final boolean whole;
+
+    private BackupQuery(
+            long nowMicros, String wanted, long untilMicros, boolean clean, boolean whole) {
+        this.nowMicros = nowMicros;
+        this.wanted = wanted;
+        this.untilMicros = untilMicros;
+        this.clean = clean;
+        this.whole = whole;
+    }
+
+    /** Asks for any of a client's backups. */
+    public static BackupQuery at(Instant now) {
+        return at(Moment.at(now).micros());
+    }
+
+    /** As {@link #at(Instant)}, in epoch microseconds. */
+    public static BackupQuery at(long nowMicros) {
+        return new BackupQuery(nowMicros, "", Long.MAX_VALUE, false, false);
+    }
+
+    /** Asks for an absolute path or a named source; the empty text stands for everything. */
+    public BackupQuery containing(String pathOrSource) {
+        return new BackupQuery(nowMicros, pathOrSource, untilMicros, clean, whole);
+    }
+
+    /** Leaves out the backups that began after a time, in epoch microseconds. */
+    public BackupQuery until(long micros) {
+        return new BackupQuery(nowMicros, wanted, micros, clean, whole);
+    }
+
+    /** Leaves out suspect and bad backups, and prefers those that were checked. */
+    public BackupQuery clean() {
+        return new BackupQuery(nowMicros, wanted, untilMicros, true, whole);
+    }
+
+    /** Prefers a backup that lacks no source, for a reader who chooses the path afterwards. */
+    public BackupQuery whole() {
+        return new BackupQuery(nowMicros, wanted, untilMicros, clean, true);
+    }
+
+    /** The place of a path or named source in a backup's tree. */
+    public static String pathOf(String pathOrSource) {
+        return Source.isNamed(pathOrSource)
+                ? Source.path(Source.parse(pathOrSource).toString())
+                : pathOrSource;
+    }
+
+    /** Whether a backup may have what is wanted, whatever its label. */
+    public boolean matches(BackupFacts backup) {
+        return !backup.isGone()
+                && backup.timeMicros() <= untilMicros
+                && (!backup.isLog() || WalSource.isWal(wanted))
+                && (wanted.isEmpty()
+                        || ClientResource.isIn(pathOf(wanted), Source.path(backup.dataPiece())))
+                && backup.sources().stream().anyMatch(this::overlaps);
+    }
+
+    /** Whether a backup matches, and may be chosen. */
+    public boolean allows(BackupFacts backup) {
+        return matches(backup) && objection(backup).filter(Objection::excludes).isEmpty();
+    }
+
+    /** Whether a backup is unconfirmed in any part of what is wanted. */
+    public boolean isUnconfirmed(BackupFacts backup) {
+        return backup.unconfirmed().stream().anyMatch(this::overlaps);
+    }
+
+    /** A backup of all files does not have a database. */
+    private boolean overlaps(String source) {
+        String path = pathOf(wanted);
+        return ClientResource.isIn(Source.path(source), path)
+                || (ClientResource.isIn(path, Source.path(source))
+                        && (Source.isNamed(source) || !Source.isInFolder(path)));
+    }
+
+    private Optional<Objection> objection(BackupFacts backup) {
+        String path = wanted.isEmpty() ? Source.path(backup.dataPiece()) : pathOf(wanted);
+        return Stream.of(Objection.values())
+                .filter(objection ->
+                        switch (objection) {
+                            case ENDING -> backup.isEnding();
+                            case UNCONFIRMED -> isUnconfirmed(backup);
+                            case NOT_CLEAN -> clean && !backup.isClean();
+                            case PARTIAL -> wanted.isEmpty() && backup.isPartial();
+                            case INCOMPLETE ->
+                                    backup.lacks().stream()
+                                            .anyMatch(source ->
+                                                    whole
+                                                            ? overlaps(source)
+                                                            : ClientResource.isIn(
+                                                                    path, Source.path(source)));
+                            case FUTURE -> Moment.isToCome(backup.timeMicros(), nowMicros);
+                            case NOT_CHECKED -> clean && !backup.isChecked();
+                        })
+                .max(Comparator.naturalOrder());
+    }
+
+    /** Chooses among views, which come newest first. */
+    public Optional<PieceView> newest(Stream<PieceView> backups) {
+        return choose(backups, BackupFacts::of).backup();
+    }
+
+    /** Chooses among backups, which come newest first. Reads no further than to the first one without an objection. */
+    public <T> Choice<T> choose(Stream<T> backups, Function<T, BackupFacts> factsOf) {
+        Map<Objection, T> skipped = new EnumMap<>(Objection.class);
+        NavigableMap<Objection, Choice<T>> fallbacks = new TreeMap<>();
+        for (Iterator<T> rest = backups.iterator(); rest.hasNext(); ) {
+            T backup = rest.next();
+            BackupFacts facts = factsOf.apply(backup);
+            if (!matches(facts)) {
+                continue;
+            }
+            Optional<Objection> objection = objection(facts);
+            if (objection.isEmpty()) {
+                return new Choice<>(Optional.of(backup), skipped);
+            }
+            if (!objection.get().excludes()) {
+                fallbacks.putIfAbsent(
+                        objection.get(), new Choice<>(Optional.of(backup), new TreeMap<>(skipped)));
+            }
+            skipped.putIfAbsent(objection.get(), backup);
+        }
+        return fallbacks.isEmpty()
+                ? new Choice<>(Optional.empty(), skipped)
+                : fallbacks.firstEntry().getValue();
+    }
+
+    /** The backups that together show a client's state: the allowed ones, newest first, down to the first whole one. */
+    public <T> List<T> downToWhole(List<T> backups, Function<T, BackupFacts> factsOf) {
+        List<T> allowed = backups.stream().filter(backup -> allows(factsOf.apply(backup))).toList();
+        long incomplete =
+                allowed.stream().map(factsOf).takeWhile(backup -> !backup.isWhole()).count();
+        return allowed.stream().limit(incomplete + 1).toList();
+    }
+}
