@@ -209,6 +209,11 @@ final class AccessRules {
                                 .hold(h));
         scoped(HOLD, "mark", LifetimeApi.Marking.class, (r, a) -> r.forPiece(a.piece()).mark(a));
         scoped(
+                RESTORE,
+                "confirm",
+                LifetimeApi.Confirmation.class,
+                (r, a) -> r.forClient(a.client()).confirm(a));
+        scoped(
                 HOLD,
                 "release",
                 Requests.Release.class,

@@ -69,6 +69,7 @@ final class AuditDescriptions {
                     Map.entry("expire", "expire pieces"),
                     Map.entry("hold", "add hold"),
                     Map.entry("mark", "mark backup"),
+                    Map.entry("confirm", "confirm machine"),
                     Map.entry("release", "release hold"),
                     Map.entry("revoke", "revoke certificates"),
                     Map.entry("change", "change resources"));

@@ -12,24 +12,24 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.common.ErrorText;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
-import io.holdfast.node.view.ApiViewFactory;
-import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.WalSource;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -174,7 +174,7 @@ public final class FileSearchService implements FindApi {
         List<CatalogRow> meant =
                 search.at() == null
                         ? newest
-                        : asItWas(rows(lookup, client, search.at(), leftOut::add));
+                        : asItWas(lookup.state(), rows(lookup, client, search.at(), leftOut::add));
         if (meant.size() > JobTickets.MAX_PIECES) {
             meant = meant.subList(0, JobTickets.MAX_PIECES);
             leftOut.add(
@@ -271,15 +271,9 @@ public final class FileSearchService implements FindApi {
     }
 
     /** Of backups, newest first: those down to the first one that is of all its client's sources. */
-    static List<CatalogRow> asItWas(List<CatalogRow> rows) {
-        long incomplete =
-                rows.stream()
-                        .map(row -> row.record().optional())
-                        .takeWhile(fields ->
-                                fields.containsKey(JobRecord.PARTIAL)
-                                        || fields.containsKey(JobRecord.LACKS))
-                        .count();
-        return rows.stream().limit(incomplete + 1).toList();
+    static List<CatalogRow> asItWas(ClusterState state, List<CatalogRow> rows) {
+        return BackupQuery.UNDATED.downToWhole(
+                rows, row -> BackupFactsReader.of(state, row.record()));
     }
 
     /** What can be restored of a client, newest first; more than a ticket holds, where there is more. */
@@ -301,8 +295,9 @@ public final class FileSearchService implements FindApi {
                                         + " does not answer: what it lists was not searched"));
         return asked.found().stream()
                 .map(CatalogPiece::row)
-                .filter(row -> !ApiViewFactory.isGone(lookup.state(), row.record()))
-                .filter(row -> !WalSource.isOf(row.record()))
+                .filter(row ->
+                        BackupQuery.UNDATED.matches(
+                                BackupFactsReader.of(lookup.state(), row.record())))
                 .sorted(
                         Comparator.comparingLong(
                                         (CatalogRow row) -> row.record().backupTimeMicros())

@@ -18,6 +18,7 @@ import io.holdfast.node.view.BackupMarkHealthChecks;
 import io.holdfast.node.view.GroupRestoreHealthChecks;
 import io.holdfast.node.view.HealthChecks;
 import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.view.MachineHealthChecks;
 import io.holdfast.node.view.PoolHealthChecks;
 import io.holdfast.node.view.SpaceHealthChecks;
 import io.holdfast.replication.ship.ShipReport;
@@ -134,6 +135,7 @@ public final class HealthCollector {
         facts.addAll(BackupFreshnessCache.of(lookup, clock.instant()));
         facts.addAll(GroupRestoreHealthChecks.facts(state, now));
         facts.addAll(BackupMarkHealthChecks.facts(lookup));
+        facts.addAll(MachineHealthChecks.facts(lookup));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> devices(lookup));
         raised.forEach(a ->
                 facts.add(

@@ -106,6 +106,7 @@ public final class NodeApiService implements CoreApi {
     private final ResourceService resources;
     private final PieceService pieces;
     private final JobService work;
+    private final ConfirmationService confirmations;
     private final Function<Endpoint, NodeApi> nodes;
     private final LeaderRouter router;
     private final List<Object> parts;
@@ -153,6 +154,7 @@ public final class NodeApiService implements CoreApi {
         this.work =
                 new JobService(
                         this::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
+        this.confirmations = new ConfirmationService(log, clock);
         this.nodes = nodes;
         this.parts =
                 List.of(
@@ -636,6 +638,14 @@ public final class NodeApiService implements CoreApi {
                 "the mark",
                 leader -> leader.mark(request),
                 () -> new BackupMarkService(log, pieces).mark(request));
+    }
+
+    @Override
+    public Saved<Confirmation> confirm(Confirmation request) {
+        return router.save(
+                "the confirmation",
+                leader -> leader.confirm(request),
+                () -> confirmations.confirm(request));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.NamedSourcePlanner;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
@@ -8,6 +9,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
@@ -21,6 +23,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * What the cluster state says of the WAL jobs of one source, and when the next one begins. Pure.
@@ -67,6 +71,16 @@ record WalJobRules(
                 WalSource.baseOf(source));
     }
 
+    /** The jobs of one of the client's machines alone. Each machine's server has a history of its own. */
+    WalJobRules on(Site machine, ClientResource client) {
+        Predicate<JobRecord> isOwn = job -> JobMachine.of(job, client) == machine;
+        return new WalJobRules(
+                jobs.stream().filter(isOwn).toList(),
+                pieces.stream().filter(isOwn).toList(),
+                bases.stream().filter(isOwn).toList(),
+                server);
+    }
+
     /** The backup jobs of a client that a returned site has not ended with a backup, and when each began. */
     static Map<UUID, Long> unfinishedAt(DivergenceReport report, ClusterState state, UUID client) {
         Map<UUID, Long> unfinished = new HashMap<>();
@@ -79,7 +93,7 @@ record WalJobRules(
             if (job.isLog()
                     && !job.recovered()
                     && job.epoch().equals(report.epoch())
-                    && sources.add(sourceOf(job))
+                    && sources.add(sourceOf(job) + " " + JobMachine.isOther(job))
                     && job.row().isEmpty()) {
                 unfinished.put(job.id(), job.openedMicros());
             }
@@ -119,13 +133,14 @@ record WalJobRules(
     }
 
     /**
-     * Whether the server's newest backup is of the machine that is in service. Another one may have old data, and must not make the
-     * newest backup unasked.
+     * Whether the active site's machine was backed up since it took over. Until then it may have old data, and gets no base backup
+     * unasked.
      */
     boolean isOfActiveMachine(ClientResource client, Epoch epoch) {
         return client.drAddress().isEmpty()
-                || lastBase()
-                        .or(() -> pieces.stream().findFirst())
+                || Stream.concat(bases.stream().filter(this::hasBase), pieces.stream())
+                        .filter(job -> !JobMachine.isOther(job))
+                        .findFirst()
                         .filter(job -> job.epoch().site() == epoch.site())
                         .isPresent();
     }

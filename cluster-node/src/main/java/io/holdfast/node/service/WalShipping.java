@@ -6,12 +6,16 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.jobs.DedupDomainMoveSender;
+import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.jobs.OtherMachineProbe;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -25,6 +29,7 @@ import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
@@ -60,12 +65,15 @@ public final class WalShipping {
     /** How long after a return a new leader still searches the returned store. */
     private static final Duration MAX_RETURN_AGE = Duration.ofDays(7);
 
+    private static final List<Site> MACHINES = List.of(Site.LOCAL, Site.DR);
+
     private final RaftClusterStateStore log;
     private final NodeRpcClients peers;
     private final JobRunner jobs;
     private final JobProgressTracker journal;
     private final InstantSource clock;
     private final WalCheckpointAdopter adopter;
+    private final OtherMachineProbe otherMachines;
     private final Map<UUID, WalProgress> progress = new ConcurrentHashMap<>();
 
     /** Jobs that were cut off, and whose checkpoint is adopted if they had any. */
@@ -95,6 +103,7 @@ public final class WalShipping {
         this.jobs = jobs;
         this.journal = journal;
         this.clock = clock;
+        this.otherMachines = new OtherMachineProbe(peers);
         this.adopter = new WalCheckpointAdopter(log, peers);
     }
 
@@ -124,9 +133,12 @@ public final class WalShipping {
         for (Client client : lookup.clients()) {
             for (String source : client.view().walSources()) {
                 stir.run();
-                WalJobRules rules = WalJobRules.of(state, client.id(), source);
-                rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
-                attempt(client.id(), () -> resume(lookup, client, source, rules, startBackup));
+                WalJobRules all = WalJobRules.of(state, client.id(), source);
+                for (Site machine : MACHINES) {
+                    WalJobRules rules = all.on(machine, client.view());
+                    rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
+                    attempt(client.id(), () -> resume(lookup, client, machine, rules, startBackup));
+                }
                 attempt(client.id(), () -> adoptReturned(lookup, client, source));
             }
         }
@@ -150,8 +162,10 @@ public final class WalShipping {
     private void watch(StateQueries lookup, JobRecord job) throws IOException {
         boolean wanted =
                 lookup.client(job.client())
-                        .filter(c -> c.view().walSources().contains(WalJobRules.sourceOf(job)))
-                        .isPresent();
+                                .filter(c ->
+                                        c.view().walSources().contains(WalJobRules.sourceOf(job)))
+                                .isPresent()
+                        && !hasServiceChanged(lookup.state(), job);
         if (!wanted || hasOldKeys(lookup, job) || lookup.state().draining().isPresent()) {
             jobs.cancel(job); // it stores what the server has, and ends as complete
         }
@@ -187,6 +201,28 @@ public final class WalShipping {
                 known.arrived(pending.get(last));
             }
         }
+    }
+
+    /** A job's WAL is confirmed or not as a whole, so the job ends when another machine enters service. */
+    private boolean hasServiceChanged(ClusterState state, JobRecord job) {
+        String source = WalJobRules.sourceOf(job);
+        Site now = inService(state, job.client(), source);
+        return JobMachine.isOther(job)
+                ? now == job.epoch().site()
+                : now != MachinesInService.of(state, job.client()).at(source, job.openedMicros());
+    }
+
+    private Site inService(ClusterState state, UUID client, String source) {
+        return MachinesInService.of(state, client).at(source, Moment.at(clock.instant()).micros());
+    }
+
+    private static Site addressed(StateQueries lookup, Client client) {
+        return MachinesInService.addressed(client.view(), lookup.state().epoch().site());
+    }
+
+    private static boolean getsBaseUnasked(StateQueries lookup, Client client, WalJobRules rules) {
+        return WalJobRules.of(lookup.state(), client.id(), WalSource.of(rules.server()))
+                .isOfActiveMachine(client.view(), lookup.state().epoch());
     }
 
     /** Whether the job's client has got new keys since the job began. A rotation replaces the key before it moves the client. */
@@ -258,10 +294,11 @@ public final class WalShipping {
     private void resume(
             StateQueries lookup,
             Client client,
-            String source,
+            Site machine,
             WalJobRules rules,
             Consumer<Requests.Backup> startBackup)
             throws IOException {
+        String source = WalSource.of(rules.server());
         ClusterState state = lookup.state();
         if (state.draining().isPresent()) {
             return;
@@ -280,9 +317,17 @@ public final class WalShipping {
         if (lookup.unbacked(client, state.epoch().site()).isPresent()) {
             return;
         }
+        boolean isOther = machine != addressed(lookup, client);
+        if (isOther
+                && (inService(state, client.id(), source) != machine
+                        || rules.open().isPresent()
+                        || !otherMachines.hasAnswered(lookup, client))) {
+            return;
+        }
         boolean needsBase = needsBase(lookup, rules);
         if (needsBase
-                && rules.isOfActiveMachine(client.view(), state.epoch())
+                && !isOther
+                && getsBaseUnasked(lookup, client, rules)
                 && rules.isBaseDue(clock.instant())) {
             LOG.info(
                     "Client {} gets a base backup, since {} cannot be continued",
@@ -295,6 +340,9 @@ public final class WalShipping {
                 && rules.isDue(state.epoch(), clock.instant())) {
             Job job = plan(lookup, client, source);
             JobPlanner.requirePossible(lookup, client, job);
+            if (isOther) {
+                job = JobMachine.onOtherMachine(job, Moment.at(clock.instant()).micros());
+            }
             log.submit(
                     new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL),
                     job.id());
@@ -315,9 +363,14 @@ public final class WalShipping {
     }
 
     private ClientView.Wal view(StateQueries lookup, Client client, String source) {
-        WalJobRules rules = WalJobRules.of(lookup.state(), client.id(), source);
+        WalJobRules all = WalJobRules.of(lookup.state(), client.id(), source);
+        WalJobRules serving = all.on(inService(lookup.state(), client.id(), source), client.view());
+        WalJobRules rules =
+                serving.open().isPresent()
+                        ? serving
+                        : all.on(addressed(lookup, client), client.view());
         Optional<WalProgress> live = rules.open().map(job -> progress.get(job.id()));
-        Double stored = age(live, WalProgress::storedUntil, rules.coveredUntil(false));
+        Double stored = age(live, WalProgress::storedUntil, all.coveredUntil(false));
         Optional<String> problem =
                 lookup.unbacked(client, lookup.state().epoch().site())
                         .or(() ->
@@ -328,13 +381,15 @@ public final class WalShipping {
         return new ClientView.Wal(
                 WalSource.baseOf(source),
                 stored,
-                age(live, WalProgress::protectedUntil, rules.coveredUntil(true)),
+                age(live, WalProgress::protectedUntil, all.coveredUntil(true)),
                 problem.orElse(null),
-                leads.getAsBoolean() ? isListing(lookup.state(), client, rules) : null);
+                leads.getAsBoolean() ? isListing(lookup.state(), client, all) : null);
     }
 
     private boolean isListing(ClusterState state, Client client, WalJobRules rules) {
-        return unsettled(rules).isPresent()
+        return MACHINES.stream()
+                        .anyMatch(
+                                machine -> unsettled(rules.on(machine, client.view())).isPresent())
                 || recentReturns(state).stream()
                         .anyMatch(report ->
                                 !List.of()
@@ -347,7 +402,11 @@ public final class WalShipping {
     }
 
     private Optional<String> obstacle(StateQueries lookup, Client client, WalJobRules rules) {
-        if (!needsBase(lookup, rules)) {
+        boolean hasTakenOver =
+                rules.jobs().isEmpty()
+                        && rules.bases().isEmpty()
+                        && addressed(lookup, client) == Site.DR;
+        if (!needsBase(lookup, rules) && !hasTakenOver) {
             return rules.obstacle();
         }
         String next;
@@ -355,7 +414,7 @@ public final class WalShipping {
             next = ", which has just ended";
         } else if (rules.baseRuns()) {
             next = ", which is running";
-        } else if (rules.isOfActiveMachine(client.view(), lookup.state().epoch())) {
+        } else if (getsBaseUnasked(lookup, client, rules)) {
             next =
                     ", which starts by itself"
                             + rules.failedBase()
@@ -371,7 +430,9 @@ public final class WalShipping {
         String why =
                 rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(lookup, job))
                         ? "The client has new keys. WAL is shipped again after a new base backup"
-                        : rules.obstacle().orElse("It needs a new base backup");
+                        : rules.obstacle()
+                                .filter(_ -> !hasTakenOver)
+                                .orElse("It needs a new base backup");
         return Optional.of(why + next);
     }
 

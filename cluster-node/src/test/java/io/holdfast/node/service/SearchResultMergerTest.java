@@ -13,6 +13,7 @@ import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import java.util.List;
@@ -142,7 +143,8 @@ class SearchResultMergerTest {
         List<CatalogRow> rows =
                 pieces.stream().map(row -> new CatalogRow(row, TestCluster.chunkId(1))).toList();
 
-        assertThat(FileSearchService.asItWas(rows)).containsExactly(rows.getFirst());
-        assertThat(FileSearchService.asItWas(rows.subList(2, 4))).hasSize(2);
+        assertThat(FileSearchService.asItWas(ClusterState.empty(), rows))
+                .containsExactly(rows.getFirst());
+        assertThat(FileSearchService.asItWas(ClusterState.empty(), rows.subList(2, 4))).hasSize(2);
     }
 }

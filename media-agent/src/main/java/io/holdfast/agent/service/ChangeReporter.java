@@ -5,13 +5,16 @@ import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.Baseline;
 import io.holdfast.agent.proto.v1.ChangeCounts;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.tree.BaselineCheck;
 import io.holdfast.agent.tree.ChangeCounter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,9 +24,10 @@ import java.util.Optional;
 /**
  * Runs a backup, and adds to its outcome how many files differ from the last backup of the same sources.
  *
- * @param earlier the headers of the client's backups that the ticket names, newest first
+ * @param earlier the headers of the client's backups that the ticket names, the preferred one first
+ * @param baselines the other machine's last backups, if this one has taken over
  */
-record ChangeReporter(ClientKeys keys, List<ChunkId> earlier) {
+record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> baselines) {
     /** The comparison may take half as long as the backup has, or this long. */
     private static final Duration MIN_TIME_LIMIT = Duration.ofSeconds(30);
 
@@ -45,7 +49,33 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier) {
                     "Not compared with the last backup, so not checked for ransomware: "
                             + e.getMessage());
         }
+        baselines.stream()
+                .filter(baseline -> isUpToDate(baseline, storage, monitor))
+                .forEach(baseline -> outcome.addUpToDate(baseline.getSource()));
         return outcome;
+    }
+
+    private boolean isUpToDate(Baseline baseline, FrameSource storage, JobMonitor monitor) {
+        try (PieceReader older =
+                        PieceReader.open(
+                                storage,
+                                header -> header.open(keys),
+                                WireCodec.chunkId(baseline.getPieceHeader()),
+                                monitor::checkCancelled);
+                PieceReader newer =
+                        PieceReader.open(
+                                storage,
+                                header -> header.open(keys),
+                                monitor.committedPiece().orElseThrow(),
+                                monitor::checkCancelled)) {
+            return BaselineCheck.isUpToDate(
+                    older, newer, baseline.getSource(), baseline.getAllowChanged());
+        } catch (IOException | RuntimeException e) {
+            monitor.say(
+                    baseline.getSource(),
+                    "not compared with the other machine's last backup: " + e.getMessage());
+            return false;
+        }
     }
 
     private Optional<ChangeCounts> compare(
@@ -102,12 +132,8 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier) {
         return found.stream().findFirst();
     }
 
-    /** Under another key or chunking, equal files have different chunks. */
     private static boolean isComparable(PieceHeader other, PieceHeader made) {
         return !other.part()
-                && other.domain().equals(made.domain())
-                && other.keyEpoch() == made.keyEpoch()
-                && other.chunking().equals(made.chunking())
                 && other.record().hasSameSources(made.record())
                 && !other.record().optional().containsKey(CatalogRecord.IMPORTED);
     }

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -122,7 +123,13 @@ final class JobTaskFactory {
                         keys,
                         what.getLevel().equals(WalSource.LEVEL)
                                 ? List.of()
-                                : WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES));
+                                : Stream.of(what.getPredecessors(), ticket.getPieces())
+                                        .flatMap(ids ->
+                                                WireCodec.chunkIds(ids, JobTickets.MAX_PIECES)
+                                                        .stream())
+                                        .distinct()
+                                        .toList(),
+                        what.getBaselinesList());
         JobTask work =
                 monitor -> {
                     try (RemoteStorage session =

@@ -73,6 +73,17 @@ public final class ChangeCounter implements TreeDiff.Sink {
         }
     }
 
+    /** Ransomware may have put the file's time back, or it may always have looked like this. */
+    @Override
+    public void assumedSame(byte[] path) throws IOException {
+        if (mustStop.getAsBoolean()) {
+            throw new LimitReached();
+        }
+        if (looksEncrypted.test(path)) {
+            counts.setPartial(true);
+        }
+    }
+
     private static @Nullable ManifestEntry unlessFolder(@Nullable ManifestEntry entry) {
         return entry == null || entry.type() == ManifestEntry.Type.DIRECTORY ? null : entry;
     }

@@ -58,6 +58,9 @@ public final class TreeDiff {
         /** May throw to end the comparison. */
         void accept(Change change) throws IOException;
 
+        /** A file counts as unchanged by its size and time alone, because its chunks cannot be compared. */
+        default void assumedSame(byte[] path) throws IOException {}
+
         /** The list of this folder cannot be read to its end; the comparison goes on behind it. */
         void damaged(byte[] path, String why) throws IOException;
     }
@@ -110,7 +113,24 @@ public final class TreeDiff {
     /** Compares two whole pieces for a caller who may not read content. A file that would have to be read is judged by its attributes. */
     static void compareManifests(PieceReader older, PieceReader newer, Sink sink)
             throws IOException {
-        new TreeDiff(older, newer, sink, false).run(older.root(), newer.root());
+        compareManifests(older, older.root(), newer, newer.root(), sink);
+    }
+
+    /** As above, for an entry of each piece. */
+    static void compareManifests(
+            PieceReader older,
+            ManifestEntry before,
+            PieceReader newer,
+            ManifestEntry after,
+            Sink sink)
+            throws IOException {
+        new TreeDiff(older, newer, sink, false).run(before, after);
+    }
+
+    /** Under another key or chunking, equal files have different chunks. */
+    static boolean haveComparableChunks(PieceReader older, PieceReader newer) {
+        return older.header().domain().equals(newer.header().domain())
+                && older.header().chunking().equals(newer.header().chunking());
     }
 
     /** Reports an entry and all below it as added. */
@@ -153,7 +173,7 @@ public final class TreeDiff {
 
     private void visit(byte[] path, @Nullable ManifestEntry was, @Nullable ManifestEntry is)
             throws IOException {
-        Kind kind = kind(was, is);
+        Kind kind = kind(path, was, is);
         if (kind != null) {
             sink.accept(new Change(kind, path, was, is));
         }
@@ -174,7 +194,8 @@ public final class TreeDiff {
         sink.damaged(path, why);
     }
 
-    private @Nullable Kind kind(@Nullable ManifestEntry was, @Nullable ManifestEntry is)
+    private @Nullable Kind kind(
+            byte[] path, @Nullable ManifestEntry was, @Nullable ManifestEntry is)
             throws IOException {
         if (was == null) {
             return is == null ? null : Kind.ADDED;
@@ -182,16 +203,27 @@ public final class TreeDiff {
         if (is == null) {
             return Kind.REMOVED;
         }
-        if (was.type() != is.type() || was.size() != is.size() || !hasSameContent(was, is)) {
+        if (was.type() != is.type() || was.size() != is.size() || !hasSameContent(path, was, is)) {
             return Kind.CHANGED;
         }
         return was.attributes().equals(is.attributes()) ? null : Kind.METADATA;
     }
 
     /** Release 0.2 gave no digest to a file in a shared chunk, whose id changes with its neighbours. Such files are read. */
-    private boolean hasSameContent(ManifestEntry was, ManifestEntry is) throws IOException {
+    private boolean hasSameContent(byte[] path, ManifestEntry was, ManifestEntry is)
+            throws IOException {
         if (was.contentId() == is.contentId()) {
             return true;
+        }
+        if (!readsContent
+                && is.type() == ManifestEntry.Type.FILE
+                && (was.digest() == 0 || is.digest() == 0)
+                && !haveComparableChunks(older, newer)) {
+            boolean same = was.attributes().modified().equals(is.attributes().modified());
+            if (same) {
+                sink.assumedSame(path);
+            }
+            return same;
         }
         if (is.content().size() > 1) {
             return hasSameChunks(was, is);

@@ -154,7 +154,7 @@ public record JobView(
      * @param greenAt of a backup: the level that its policy asks for: {@code local}, {@code dr-log},
      *     {@code dr-data}; {@code local} of a restore
      * @param reached {@code none}, or the highest of them that it has reached
-     * @param green whether it has succeeded and reached {@code greenAt}
+     * @param green whether it has succeeded and reached {@code greenAt}, and its backup is not incomplete, suspect, bad or unconfirmed
      * @param waitsFor {@code greenAt}, when it has succeeded, has not reached it, and still may
      * @param away whether the other site is unreachable, so that nothing is being replicated
      */

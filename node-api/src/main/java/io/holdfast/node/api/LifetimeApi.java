@@ -54,6 +54,29 @@ public interface LifetimeApi {
      */
     record Marking(UUID piece, String mark, @Nullable String reason) {}
 
+    /** Puts the client's machine at the active site into service. Returns the sources that this has changed. */
+    @Route("POST /confirmations")
+    default Saved<Confirmation> confirm(Confirmation request) {
+        throw new ApiException(
+                ApiException.Kind.NOT_FOUND,
+                "This node does not confirm machines",
+                "Ask another node");
+    }
+
+    /**
+     * An operator's word that a machine has a client's current data.
+     *
+     * @param client its name or id
+     * @param sources absent or empty for all
+     * @param always true if the application replicates these sources, so that every takeover is confirmed; false ends that; absent leaves it
+     * @param reason for the audit log
+     */
+    record Confirmation(
+            String client,
+            @Nullable List<String> sources,
+            @Nullable Boolean always,
+            @Nullable String reason) {}
+
     /** Returns the status and recent runs of garbage collection. Queries every store. */
     @Route("GET /gc")
     GcView gc();

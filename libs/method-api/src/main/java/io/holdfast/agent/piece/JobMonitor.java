@@ -120,6 +120,11 @@ public final class JobMonitor {
         checkpoint = checkpoint.toBuilder().setNeedsBaseBackup(true).build();
     }
 
+    /** Reports that a server which is backed up runs on the data folder that this restore job made. */
+    public void reportRestoredBy(String job) {
+        checkpoint = checkpoint.toBuilder().addRestoredBy(job).build();
+    }
+
     /** Whether it was asked to stop. */
     public boolean isCancelled() {
         return cancelled;

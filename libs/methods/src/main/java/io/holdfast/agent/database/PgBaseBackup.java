@@ -65,6 +65,7 @@ final class PgBaseBackup {
                     "A tablespace was created or dropped during the backup. Run it again");
         }
         dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
+        PgRestoredConfig.reportRestore(postgres, monitor);
         PgExternalConfigFiles.add(postgres, dump);
         PgDatabaseCheck.note(postgres, dump);
         PitrLogs.Clock clock =

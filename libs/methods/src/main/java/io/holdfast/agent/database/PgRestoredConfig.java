@@ -1,6 +1,7 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StoredDump;
 import java.io.IOException;
@@ -17,7 +18,20 @@ final class PgRestoredConfig {
     /** The port of a copy that has no settings. Clients look for the original on the usual one. */
     private static final int SPARE_PORT = 15432;
 
+    /** The setting that names the restore. A later base backup reports it, which shows that the server has the restored data. */
+    private static final String RESTORED_BY = "holdfast.restored_by";
+
     private PgRestoredConfig() {}
+
+    /** Reports the restore that made a server's data folder, if any. */
+    static void reportRestore(PgClientRunner postgres, JobMonitor monitor) throws IOException {
+        if (postgres.version().atLeast(10)) {
+            postgres.sql(monitor, "SELECT current_setting('" + RESTORED_BY + "', true)")
+                    .lines()
+                    .limit(1)
+                    .forEach(monitor::reportRestoredBy);
+        }
+    }
 
     /**
      * @param required the settings that the data needs
@@ -35,6 +49,13 @@ final class PgRestoredConfig {
             summary += ". Its pg_hba.conf is new, and lets in local users only";
         }
         addMissing(folder, "pg_ident.conf", "");
+        folder.run(
+                "sh",
+                "-c",
+                "umask 077; printf '\\n%s\\n' \"$1\" >>\"$2\"",
+                "sh",
+                RESTORED_BY + " = '" + base.job() + "'",
+                folder.path().resolve("postgresql.auto.conf"));
         List<String> names = PgExternalConfigFiles.names(base);
         if (names.isEmpty()) {
             if (!summary.isEmpty()) {

@@ -10,6 +10,7 @@ import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.node.view.BackupFreshnessCache;
 import io.holdfast.node.view.BackupMarkHealthChecks;
 import io.holdfast.node.view.HealthChecks;
+import io.holdfast.node.view.MachineHealthChecks;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
@@ -86,9 +87,10 @@ final class RestorePointFinder {
         restores = RtoCompliance.measurements(record);
         for (HealthChecks.Fact fact :
                 Streams.concat(
+                                BackupMarkHealthChecks.facts(record).stream(),
                                 heard,
                                 BackupFreshnessCache.of(record, now).stream(),
-                                BackupMarkHealthChecks.facts(record).stream())
+                                MachineHealthChecks.facts(record).stream())
                         .toList()) {
             HealthChecks.of(List.of(fact), now.toEpochMilli() * 1000)
                     .forEach(need -> troubles.putIfAbsent(need.subject(), need.what()));

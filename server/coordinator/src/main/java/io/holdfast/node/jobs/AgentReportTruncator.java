@@ -9,6 +9,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +84,8 @@ public final class AgentReportTruncator {
 
     static Progress brief(Progress progress) {
         return progress.toBuilder()
+                .clearRestoredBy()
+                .addAllRestoredBy(lines(progress.getRestoredByList()))
                 .setFiles(count(progress.getFiles()))
                 .setBytesRead(count(progress.getBytesRead()))
                 .setBytesNew(count(progress.getBytesNew()))
@@ -107,7 +110,9 @@ public final class AgentReportTruncator {
                 .limit(ClientResource.MOST_SOURCES)
                 .map(files -> Math.clamp(files, -2, MAX_COUNT))
                 .forEach(brief::addSourceFiles);
-        brief.clearMounted()
+        brief.clearUpToDate()
+                .addAllUpToDate(lines(outcome.getUpToDateList()))
+                .clearMounted()
                 .addAllMounted(
                         outcome.getMountedList().stream()
                                 .limit(MAX_MOUNTED)
@@ -132,6 +137,14 @@ public final class AgentReportTruncator {
                 .setMethods(LogSanitizer.of(outcome.getMethods(), MAX_METHODS_CHARS))
                 .setAgentVersion(LogSanitizer.of(outcome.getAgentVersion(), MAX_VERSION_CHARS))
                 .build();
+    }
+
+    /** At most one line for each source that a client may have. */
+    private static List<String> lines(List<String> said) {
+        return said.stream()
+                .filter(line -> line.length() <= MAX_LINE_CHARS)
+                .limit(ClientResource.MOST_SOURCES)
+                .toList();
     }
 
     /** Above what any disk holds nothing is counted; an unsigned number may come as a negative one. */

@@ -1,16 +1,16 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.List;
 import java.util.UUID;
@@ -38,12 +38,14 @@ final class BasePieceLookup {
         try {
             List<ChunkId> headers =
                     new MergedCatalogReader(peers, lookup, state.epoch().site())
-                            .known(CatalogFilter.all().ofClient(client), MOST).rows().stream()
-                                    .filter(row ->
-                                            state.expiry(row.piece()).isEmpty()
-                                                    && !WalSource.isOf(row.record()))
-                                    .map(CatalogRow::header)
-                                    .toList();
+                            .history(client, Long.MAX_VALUE - 1)
+                            .filter(row ->
+                                    state.expiry(row.piece()).isEmpty()
+                                            && BackupQuery.UNDATED.matches(
+                                                    BackupFacts.of(row.record())))
+                            .limit(MOST)
+                            .map(CatalogRow::header)
+                            .toList();
             return ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(headers)));
         } catch (ApiException e) {
             LOG.warn("The backup of client {} sends everything again: {}", client, e.getMessage());

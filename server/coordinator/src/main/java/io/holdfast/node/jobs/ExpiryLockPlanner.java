@@ -3,14 +3,13 @@ package io.holdfast.node.jobs;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.Identifier.Param.KeyValue;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Retention;
@@ -24,7 +23,6 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -161,7 +159,7 @@ public final class ExpiryLockPlanner {
                     e.getMessage());
         }
         String sources = String.join("\n", JobPlanner.parts(input));
-        BackupMarks marks = BackupMarks.of(state, client.id());
+
         Set<UUID> lost = state.lostPieces();
         return rows.values().stream()
                 .filter(row ->
@@ -177,7 +175,7 @@ public final class ExpiryLockPlanner {
                                 PolicyResource.lock(row.optional()),
                                 JobRecord.isWhole(row)
                                         && !row.optional().containsKey(JobRecord.LEFT_OUT)
-                                        && marks.isCleanAt(row.backupTimeMicros())))
+                                        && !BackupFactsReader.of(state, row).label().isWarning()))
                 .toList();
     }
 
@@ -196,12 +194,7 @@ public final class ExpiryLockPlanner {
     }
 
     private static Job with(Job backup, Duration lock) {
-        Job.Pair pair = backup.pairs().getFirst();
-        Identifier output = pair.output();
-        List<Identifier.Param> params = new ArrayList<>(output.params());
-        params.add(new KeyValue(PolicyResource.LOCK, Retention.of(lock).toString()));
-        Identifier locked =
-                new Identifier(output.endpoint(), output.method(), params, output.location());
-        return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(pair.input(), locked)));
+        return JobPlanner.withOutputParam(
+                backup, PolicyResource.LOCK, Retention.of(lock).toString());
     }
 }

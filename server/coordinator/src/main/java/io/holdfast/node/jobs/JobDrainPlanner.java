@@ -7,7 +7,6 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.PendingSwitchover;
 import io.holdfast.replication.state.StateCommand;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
@@ -143,20 +142,7 @@ public final class JobDrainPlanner {
      * @throws io.holdfast.node.api.ApiException when its client's device, policy or key is gone
      */
     static StateCommand.JobOpened successor(StateQueries lookup, JobRecord job, Client client) {
-        UUID id = successorId(lookup, job);
-        Identifier source = job.job().pairs().getFirst().input();
-        Job next =
-                JobPlanner.backup(
-                        lookup,
-                        client,
-                        Source.place(source),
-                        JobPlanner.parts(source),
-                        id,
-                        JobPlanner.pieceFor(id));
-        if (JobPlanner.readsSnapshot(source)) {
-            next = JobPlanner.fromSnapshot(next);
-        }
-        next = ExpiryLockPlanner.withLockOf(job.job(), next);
+        Job next = JobPlanner.repeat(lookup, client, job.job(), successorId(lookup, job));
         JobPlanner.requirePossible(lookup, client, next);
         return new StateCommand.JobOpened(
                 next, job.kind(), job.client(), job.level(), Optional.of(job.id()));

@@ -99,6 +99,10 @@ final class JobFinalizer {
                         totals.getBytesStored(),
                         outcome.getWarnings(),
                         AgentReportTruncator.count(outcome.getAsideMillis()));
+        MachineConfirmer confirmer = new MachineConfirmer(log, peers);
+        if (state.isComplete()) {
+            confirmer.confirmBy(job, outcome);
+        }
         if (!state.isComplete() || !job.isBackup()) {
             commit(
                     new StateCommand.JobEnded(
@@ -157,7 +161,11 @@ final class JobFinalizer {
                             Optional.of(row.record()),
                             Optional.of(header),
                             counted,
-                            judged.getMessage(),
+                            confirmer
+                                    .note(job, row.record())
+                                    .map(note -> noted(judged, note))
+                                    .orElse(judged)
+                                    .getMessage(),
                             Optional.of(new StorePosition(piece.store(), piece.position()))));
         }
         acknowledge(job);

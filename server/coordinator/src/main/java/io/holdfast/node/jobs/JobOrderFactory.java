@@ -22,12 +22,13 @@ final class JobOrderFactory {
     /** The order of an open job, with its ticket. */
     JobOrder of(StateQueries lookup, JobRecord job) throws RemoteException {
         if (job.isBackup()) {
-            JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
-            return withTicket(
-                    order,
+            JobOrder.Builder order =
+                    JobPlanner.backupOrder(lookup, job, peers.context()).toBuilder();
+            TicketBody.Builder ticket =
                     BasePieceLookup.into(
-                            JobPlanner.backupTicket(lookup, job), lookup, peers, job.client()),
-                    order.getOutput());
+                            JobPlanner.backupTicket(lookup, job), lookup, peers, job.client());
+            new ComparisonPlanner(lookup, peers, job).addTo(order.getBackupBuilder(), ticket);
+            return withTicket(order.build(), ticket, order.getOutput());
         }
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
         CatalogRow row = peers.catalogRow(lookup, piece);

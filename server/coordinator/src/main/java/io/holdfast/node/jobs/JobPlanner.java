@@ -157,6 +157,16 @@ public final class JobPlanner {
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
+    /** The same backup, with one more param of its output. */
+    static Job withOutputParam(Job backup, String key, String value) {
+        Identifier old = location(backup);
+        List<Identifier.Param> params = new ArrayList<>(old.params());
+        params.add(new KeyValue(key, value));
+        Identifier output = new Identifier(old.endpoint(), old.method(), params, old.location());
+        Identifier input = backup.pairs().getFirst().input();
+        return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, output)));
+    }
+
     /** The same backup, read from a snapshot. */
     public static Job fromSnapshot(Job backup) {
         Job.Pair pair = backup.pairs().getFirst();
@@ -171,9 +181,12 @@ public final class JobPlanner {
         return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
     }
 
-    /** Whether a backup's input is read from a snapshot. */
-    static boolean readsSnapshot(Identifier input) {
-        return input.params().contains(SNAP);
+    /** A backup of the same sources as an earlier job, read in the same way and with the same lock. */
+    static Job repeat(StateQueries lookup, Client client, Job first, UUID id) {
+        Identifier input = first.pairs().getFirst().input();
+        Job next = backup(lookup, client, Source.place(input), parts(input), id, pieceFor(id));
+        return ExpiryLockPlanner.withLockOf(
+                first, input.params().contains(SNAP) ? fromSnapshot(next) : next);
     }
 
     /** The backup that has made a row, where the cluster state does not have it. */
@@ -318,7 +331,7 @@ public final class JobPlanner {
         Client client = clientOf(lookup, job);
         PolicyResource policy = lookup.policy(client);
         Job.Pair pair = job.job().pairs().getFirst();
-        long time = job.isImport() ? ImportPlanner.timeMicros(job) : job.openedMicros();
+        long time = job.isImport() ? ImportPlanner.timeMicros(job) : JobMachine.timeMicros(job);
         long expiry =
                 Math.max(
                         expiry(time, policy.retentionAt(Site.LOCAL)),
@@ -342,9 +355,7 @@ public final class JobPlanner {
         }
         optional.put("job", job.id().toString());
         optional.put("epoch", job.epoch().toString());
-        if (job.epoch().site() == Site.DR && client.view().drAddress().isEmpty()) {
-            optional.put(NamedSourcePlanner.OWN_AGENT, "true");
-        }
+        optional.putAll(JobMachine.fields(lookup, job, client.view()));
         return new CatalogRecord(
                 pieceOf(job.job()).orElseThrow(),
                 client.id(),
@@ -384,11 +395,12 @@ public final class JobPlanner {
         Job.Pair pair = job.job().pairs().getFirst();
         Chunking chunking = lookup.mbr().chunking();
         CatalogRecord row = row(lookup, job, 0, Map.of());
+        StateQueries machine = JobMachine.addresses(lookup, job);
         BackupRules rules = clientOf(lookup, job).view().rules();
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
-                .setInput(lookup.physical(pair.input()).toString())
+                .setInput(machine.physical(pair.input()).toString())
                 .setOutput(lookup.physical(pair.output()).toString())
                 .setBackup(
                         BackupOrder.newBuilder()
@@ -423,7 +435,7 @@ public final class JobPlanner {
                                                 .orElse(""))
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
                                 .setBytesPerSecond(rules.bandwidth().orElse(0L))
-                                .addAllNamed(NamedSourcePlanner.ordered(lookup, pair.input()))
+                                .addAllNamed(NamedSourcePlanner.ordered(machine, pair.input()))
                                 .setBefore(NamedSourcePlanner.before(lookup.state(), job, row))
                                 .addAllMounted(MissingSourceDetector.mounted(lookup.state(), job)))
                 .build();
@@ -543,7 +555,7 @@ public final class JobPlanner {
     public static Endpoint agentOf(StateQueries lookup, JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
         Identifier own = job.isBackup() ? pair.input() : pair.output();
-        return lookup.physical(own).endpoint();
+        return JobMachine.addresses(lookup, job).physical(own).endpoint();
     }
 
     static List<String> includes(Identifier output) {

@@ -356,6 +356,8 @@ public final class JobRunner implements AutoCloseable {
         try (JobSlots.Claim part = slots.new Claim(backup, waits, follower.preparing);
                 JobSlots.Claim slot = slots.new Claim(backup, waits, follower.preparing)) {
             if (job.isPresent()) {
+                new OtherMachineBackups(log, peers, this::follow)
+                        .before(job.get(), follower.patience::wasAsked);
                 if (job.get().jobKind().takesClientSlot()) {
                     part.ofClient(job.get().client());
                 }

@@ -4,6 +4,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -345,10 +346,12 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 .findFirst();
     }
 
-    /** The complete backups of a client, newest first. */
+    /** The complete backups of a client that are confirmed for some source, newest first. */
     private static Stream<JobRecord> before(ClusterState state, UUID client) {
+        MachinesInService machines = MachinesInService.of(state, client);
         return state.jobsOf(client).stream()
-                .filter(j -> j.row().isPresent() && j.isLiveBackup() && j.state().isComplete());
+                .filter(j -> j.row().isPresent() && j.isLiveBackup() && j.state().isComplete())
+                .filter(j -> !machines.unconfirmed(j.row().orElseThrow()).containsAll(sources(j)));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.holdfast.node.jobs;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.NamedSource;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -26,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Plans the parts of jobs that concern named {@link Source}s, such as databases. Has no method-specific logic except for files. Pure. */
 public final class NamedSourcePlanner {
-    /** The field of a row that was made while DR was active, but not by a stand-in. */
-    static final String OWN_AGENT = "ownAgent";
 
     /** Each reads what the other has dumped. */
     private static final Set<String> MYSQL = Set.of("mariadb", "mysql");
@@ -138,7 +137,7 @@ public final class NamedSourcePlanner {
         Optional<Identifier> dumped =
                 sourceAt(row, path(row, output.param("from").orElse(null)))
                         .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
-        Site machine = target.drAddress().isPresent() ? restore.epoch().site() : Site.LOCAL;
+        Site machine = JobMachine.of(restore, target);
         return !isMadeAt(row, machine)
                 || dumped.filter(input ->
                                 !server(input).equals(server(output))
@@ -148,9 +147,7 @@ public final class NamedSourcePlanner {
 
     /** Whether a backup was made by its client's machine at a site. */
     private static boolean isMadeAt(CatalogRecord row, Site machine) {
-        return row.optional().containsKey(OWN_AGENT)
-                ? machine == Site.LOCAL
-                : row.optional().getOrDefault("epoch", "").endsWith("." + machine.word());
+        return BackupFacts.of(row).machine().equals(Optional.of(machine));
     }
 
     /** MariaDB and MySQL read each other's dumps, and have servers of their own. */
@@ -197,7 +194,7 @@ public final class NamedSourcePlanner {
                 || method.equals(DISK) && other.equals("libvirt");
     }
 
-    private static List<String> server(Identifier identifier) {
+    static List<String> server(Identifier identifier) {
         return List.of(
                 identifier.param("IP").orElse(""), identifier.param("server").orElse("main"));
     }

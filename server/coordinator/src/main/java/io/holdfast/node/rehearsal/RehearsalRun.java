@@ -16,6 +16,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
@@ -24,6 +25,7 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.view.ApiViewFactory;
@@ -34,7 +36,6 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.WalSource;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
@@ -45,6 +46,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +57,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -394,7 +397,7 @@ final class RehearsalRun {
         return production.get(piece).filter(p -> p.forgotten().isPresent()).isPresent();
     }
 
-    /** The newest piece of each client, critical ones first; then the newest of the others. None that an attacker may have made. */
+    /** Each client's default backup, critical ones first; then the newest of the others. None that an attacker may have made. */
     private List<CatalogRow> chosen(StateQueries lookup, List<CatalogRow> rows) {
         BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
         List<CatalogRow> newest =
@@ -408,9 +411,17 @@ final class RehearsalRun {
                                         .reversed())
                         .toList();
         Map<UUID, CatalogRow> first = new java.util.LinkedHashMap<>();
+        BackupQuery query = BackupQuery.at(startMicros).whole();
         newest.stream()
-                .filter(r -> !WalSource.isOf(r.record()))
-                .forEach(r -> first.putIfAbsent(r.record().client(), r));
+                .collect(
+                        Collectors.groupingBy(
+                                r -> r.record().client(), LinkedHashMap::new, Collectors.toList()))
+                .forEach((client, own) ->
+                        query.choose(
+                                        own.stream(),
+                                        r -> BackupFactsReader.of(lookup.state(), r.record()))
+                                .backup()
+                                .ifPresent(r -> first.put(client, r)));
         List<CatalogRow> order =
                 new ArrayList<>(
                         first.values().stream()

@@ -2,13 +2,16 @@ package io.holdfast.node.retention;
 
 import io.holdfast.chunk.gc.RetentionPlan.Counting;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
 import java.time.ZoneId;
 import java.util.HashMap;
@@ -29,6 +32,7 @@ final class RetentionGrouping {
 
     private final StateQueries lookup;
     private final Map<UUID, BackupMarks> marks = new HashMap<>();
+    private final Map<UUID, MachinesInService> machines = new HashMap<>();
 
     /** For each client, the sources of each series of its regular backups. */
     private final Map<UUID, Map<String, List<String>>> lists = new HashMap<>();
@@ -47,9 +51,25 @@ final class RetentionGrouping {
         return marks.computeIfAbsent(backup.client(), id -> BackupMarks.of(lookup.state(), id));
     }
 
-    /** Suspect and bad backups have a series of their own, so that they displace no clean one. */
+    /** Suspect, bad and unconfirmed backups have series of their own, so that they displace no other one. */
     String series(CatalogRecord backup) {
-        return RetentionService.series(backup) + (isClean(backup) ? "" : UNCLEAN);
+        return RetentionService.series(backup)
+                + (isConfirmed(backup) ? "" : unconfirmedSuffix(backup))
+                + (isClean(backup) ? "" : UNCLEAN);
+    }
+
+    /** Each machine has its own series: the other one's backups do not have what was written on it. */
+    private static String unconfirmedSuffix(CatalogRecord backup) {
+        return "\nunconfirmed at " + BackupFacts.of(backup).machine().orElse(Site.LOCAL);
+    }
+
+    private MachinesInService machinesOf(CatalogRecord backup) {
+        return machines.computeIfAbsent(
+                backup.client(), id -> MachinesInService.of(lookup.state(), id));
+    }
+
+    private boolean isConfirmed(CatalogRecord backup) {
+        return machinesOf(backup).unconfirmed(backup).isEmpty();
     }
 
     /** Two backups of one WAL job share their time. A microsecond for each second of WAL makes the longer one the newer. */
@@ -71,7 +91,11 @@ final class RetentionGrouping {
         Optional<StateQueries.Client> client = lookup.client(backup.client());
         Map<String, List<String>> others = lists.getOrDefault(backup.client(), Map.of());
         Set<String> held = new HashSet<>();
-        if (client.isPresent() && others.size() > 1 && isRegular(backup) && isClean(backup)) {
+        if (client.isPresent()
+                && others.size() > 1
+                && isRegular(backup)
+                && isClean(backup)
+                && isConfirmed(backup)) {
             BackupRules rules = client.get().view().rules();
             List<String> own = sources(backup);
             others.forEach((series, sources) -> {
@@ -81,10 +105,14 @@ final class RetentionGrouping {
             });
             held.remove(RetentionService.series(backup));
         }
+        if (isClean(backup) && isConfirmed(backup) && !machinesOf(backup).changes().isEmpty()) {
+            // Otherwise a machine's last unconfirmed backups would stay for ever.
+            held.add(series(backup) + unconfirmedSuffix(backup));
+        }
         if (isClean(backup) && !marksOf(backup).entries().isEmpty()) {
             // Otherwise the last bad backups would stay for ever.
             List.copyOf(held).forEach(series -> held.add(series + UNCLEAN));
-            held.add(RetentionService.series(backup) + UNCLEAN);
+            held.add(series(backup) + UNCLEAN);
         }
         return new Counting(
                 client.flatMap(this::zone),

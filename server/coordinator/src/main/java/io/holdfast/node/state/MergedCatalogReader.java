@@ -32,6 +32,8 @@ public final class MergedCatalogReader {
     /** The other site may be lost, too. */
     private static final Duration STAND_IN = Duration.ofSeconds(5);
 
+    private static final int PAGE_ROWS = 200;
+
     private final NodeRpcClients peers;
     private final StateQueries lookup;
     private final Site site;
@@ -72,6 +74,31 @@ public final class MergedCatalogReader {
             var _ = asked.answered();
         }
         return new Rows(newest(rows, most), silent);
+    }
+
+    /**
+     * A client's backups up to a time, newest first. Pages are fetched as the stream is read.
+     *
+     * @throws ApiException if a catalog is silent at both sites
+     */
+    public Stream<CatalogRow> history(UUID client, long untilMicros) {
+        return Stream.iterate(
+                        page(client, untilMicros + 1),
+                        page -> !page.isEmpty(),
+                        page ->
+                                page.size() < PAGE_ROWS
+                                        ? List.of()
+                                        : page(client, page.getLast().record().backupTimeMicros()))
+                .flatMap(List::stream);
+    }
+
+    private List<CatalogRow> page(UUID client, long beforeMicros) {
+        CatalogFilter filter =
+                CatalogFilter.all().ofClient(client).between(Long.MIN_VALUE, beforeMicros);
+        Rows known = known(filter, PAGE_ROWS);
+        return known.silent().stream().allMatch(catalog -> catalog.standIn() != null)
+                ? known.rows()
+                : whole(filter, PAGE_ROWS);
     }
 
     /** The row of a piece that has not expired, from the cluster state or the other site: for when its catalog is silent. */

@@ -70,10 +70,15 @@ public final class StateQueries {
 
     private StateQueries(
             ClusterState state, @Nullable List<UUID> only, @Nullable Set<UUID> assumed) {
+        this(state, only, assumed, state.epoch().site());
+    }
+
+    private StateQueries(
+            ClusterState state, @Nullable List<UUID> only, @Nullable Set<UUID> assumed, Site site) {
         this.assumed = assumed;
         this.state = state;
         this.only = only;
-        this.placement = new EndpointSiteMap(state.epoch().site(), overrides());
+        this.placement = new EndpointSiteMap(site, overrides());
     }
 
     /** Where storages that were lost are served: their addresses, and those of their devices. */
@@ -103,6 +108,11 @@ public final class StateQueries {
     /** Returns a view in which the own agents of exactly these clients answer DR. */
     public StateQueries assuming(Set<UUID> answering) {
         return new StateQueries(state, only, answering);
+    }
+
+    /** Returns a view that resolves addresses as if a site were active. */
+    public StateQueries resolvingAt(Site site) {
+        return new StateQueries(state, only, assumed, site);
     }
 
     /** Whether {@link #clients} lists some alone. */

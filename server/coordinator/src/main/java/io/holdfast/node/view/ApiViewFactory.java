@@ -4,7 +4,8 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Level;
@@ -15,10 +16,11 @@ import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.jobs.JobDrainPlanner;
+import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.ClientNames;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -116,7 +118,7 @@ public final class ApiViewFactory {
     /** Where a job reads, as dialled now: a restore reads where its piece is kept. */
     private static IdentifierView input(StateQueries lookup, JobRecord job, Job.Pair pair) {
         return job.isBackup()
-                ? lookup.view(pair.input())
+                ? JobMachine.addresses(lookup, job).view(pair.input())
                 : JobPlanner.pieceOf(job.job())
                         .map(piece -> lookup.viewToRead(pair.input(), piece))
                         .orElseGet(() -> lookup.view(pair.input()));
@@ -166,7 +168,9 @@ public final class ApiViewFactory {
                 recorded ? null : atRisk,
                 wanted.word(),
                 reached.map(PolicyResource.GreenAt::word).orElse("none"),
-                there && (!backup || job.row().filter(JobRecord::isWhole).isPresent()),
+                there
+                        && (!backup || job.row().filter(JobRecord::isWhole).isPresent())
+                        && !BackupFactsReader.hasWarning(lookup.state(), job),
                 whole && !there && !job.isExpired() && !letGo ? wanted.word() : null,
                 away);
     }
@@ -233,12 +237,9 @@ public final class ApiViewFactory {
                         || ending.isEmpty()
                                 && lookup.ruledMicros(record.client()) > record.backupTimeMicros();
         boolean atDr = shown && !isLetGoByDr(lookup.state(), record.piece());
-        Map<String, String> optional = new TreeMap<>(record.optional());
-        // A rebuilt row has whatever fields an agent wrote into the header.
-        optional.remove(BackupMark.FIELD);
-        BackupMarks.of(lookup.state(), record.client())
-                .markOf(record)
-                .ifPresent(mark -> optional.put(BackupMark.FIELD, mark.word()));
+        BackupFacts facts = BackupFactsReader.of(lookup.state(), record);
+        Map<String, String> optional = new TreeMap<>(facts.fields());
+        optional.put(BackupLabel.FIELD, facts.label().word());
         String clientName = ClientNames.of(lookup.state(), record);
         if (!clientName.equals(record.clientName())) {
             optional.put("formerClientName", record.clientName());
@@ -258,38 +259,12 @@ public final class ApiViewFactory {
                 record.originCatalog(),
                 atDr ? Protection.DR_PROTECTED : Protection.UNPROTECTED,
                 atDr && job != null ? Moment.of(job.protectedMicros()) : null,
-                state(lookup.state(), record.piece(), job),
+                facts.state(),
                 List.of(Site.LOCAL, Site.DR).stream()
                         .filter(site -> expiry.filter(e -> e.isAt(site)).isEmpty())
                         .map(Site::word)
                         .toList(),
                 optional);
-    }
-
-    /** Whether a piece that a catalog still lists has expired, or was lost with its storage. */
-    public static boolean isGone(ClusterState state, CatalogRecord row) {
-        JobRecord job =
-                Optional.ofNullable(row.optional().get("job"))
-                        .flatMap(StateQueries::uuid)
-                        .flatMap(state::job)
-                        .orElse(null);
-        return Set.of("EXPIRED", "LOST").contains(state(state, row.piece(), job));
-    }
-
-    /** What {@link PieceView#state} says. */
-    private static String state(ClusterState state, UUID piece, @Nullable JobRecord job) {
-        if (state.expiry(piece).filter(ExpiredPiece::isEverywhere).isPresent()) {
-            return "EXPIRED";
-        }
-        if (state.ending(piece).isPresent()) {
-            return "ENDING";
-        }
-        if (job != null && state.lostPieces().contains(job.id())) {
-            return "LOST";
-        }
-        return job != null && job.recovered() && !job.isLog()
-                ? "RECOVERED_FROM_DIVERGENCE"
-                : "NORMAL";
     }
 
     /** The clients that would be, or are, suspended while a site is active. */

@@ -7,10 +7,12 @@ import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.jobs.BackupStartTimes;
 import io.holdfast.node.jobs.ClientUploadQuota;
+import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.jobs.RpoCompliance;
 import io.holdfast.node.jobs.RtoCompliance;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.view.HealthChecks.Fact;
@@ -168,13 +170,31 @@ public final class BackupFreshness {
     /** For each client, when the newest good backup began that the active site is known to have. */
     public static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
         Set<UUID> clients = stranded(state).keySet();
-        return client ->
-                clients.contains(client)
-                        ? state.jobsOf(client).stream()
-                                .filter(job -> job.isGoodBackup() && job.isProtected())
-                                .map(JobRecord::openedMicros)
-                                .findFirst()
-                        : backed(state, client, now);
+        return client -> {
+            Optional<Long> newest =
+                    clients.contains(client)
+                            ? state.jobsOf(client).stream()
+                                    .filter(job -> job.isGoodBackup() && job.isProtected())
+                                    .map(JobRecord::openedMicros)
+                                    .findFirst()
+                            : backed(state, client, now);
+            return newest.flatMap(began -> confirmedUntil(state, client, began));
+        };
+    }
+
+    /** Steps back from a good backup that is unconfirmed to the last one that is not. */
+    private static Optional<Long> confirmedUntil(
+            ClusterState state, UUID client, long beganMicros) {
+        Optional<Long> newest = Optional.of(beganMicros);
+        for (JobRecord job : state.jobsOf(client)) {
+            if (job.isGoodBackup() && job.openedMicros() <= beganMicros) {
+                if (!BackupFactsReader.isUnconfirmed(state, job)) {
+                    return newest.or(() -> Optional.of(job.openedMicros()));
+                }
+                newest = Optional.empty();
+            }
+        }
+        return newest;
     }
 
     /** When the newest good backup of a client began, of those that are not dated in the future. */
@@ -195,6 +215,8 @@ public final class BackupFreshness {
             if (job.isLiveBackup()
                     && !Moment.isToCome(job.openedMicros(), micros(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
+                    && !(JobMachine.isOther(job)
+                            && MachineHealthChecks.unconfirmed(state, client).isEmpty())
                     && JobPlanner.covers(job.job().pairs().getFirst().input(), client.view())) {
                 return Optional.of(job);
             }

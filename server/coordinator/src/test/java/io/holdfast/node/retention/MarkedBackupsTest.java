@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.BackupMarkHealthChecks;
@@ -148,6 +149,22 @@ class MarkedBackupsTest {
         assertThat(kept()).containsExactly(2, 6, 7);
         judge(6, true);
         assertThat(kept()).containsExactly(6, 7);
+    }
+
+    @Test
+    void unconfirmedBackupsDisplaceNothingAndExpireOnceTheirMachineIsInService() {
+        putIntoService(Site.DR, 3);
+        assertThat(kept()).containsExactly(1, 2, 6, 7);
+
+        putIntoService(Site.LOCAL, 6);
+        assertThat(kept()).containsExactly(6, 7);
+    }
+
+    private void putIntoService(Site machine, int index) {
+        cluster.apply(
+                MachinesInService.of(cluster.reread().state(), TestCluster.CRIT)
+                        .with(List.of("/data"), machine, rows.get(index).backupTimeMicros())
+                        .toCommand());
     }
 
     @Test

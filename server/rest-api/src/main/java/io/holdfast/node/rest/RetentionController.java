@@ -116,6 +116,19 @@ class RetentionController {
         return ControllerSupport.as(request, () -> api.mark(complete));
     }
 
+    /** Confirms that a client's machine at the active site has the current data. */
+    @Post("/confirmations")
+    Saved<LifetimeApi.Confirmation> confirm(
+            HttpRequest<?> request, @Body LifetimeApi.Confirmation body) {
+        var complete =
+                new LifetimeApi.Confirmation(
+                        ControllerSupport.required("client", body.client()),
+                        body.sources(),
+                        body.always(),
+                        body.reason());
+        return ControllerSupport.as(request, () -> api.confirm(complete));
+    }
+
     /** Returns the status of garbage collection. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/gc")

@@ -1,0 +1,95 @@
+package io.holdfast.agent.tree;
+
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Source;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Decides from two manifests whether a machine has all that the client's other machine last had in a source. A missing file counts against
+ * it: nothing shows whether that was deleted or never arrived.
+ */
+public final class BaselineCheck implements TreeDiff.Sink {
+    private final long baselineMicros;
+    private final boolean allowAdded;
+    private final boolean allowChanged;
+
+    /** Ends the comparison at the first difference that counts. */
+    private static final class Behind extends IOException {}
+
+    private BaselineCheck(long baselineMicros, boolean allowAdded, boolean allowChanged) {
+        this.baselineMicros = baselineMicros;
+        this.allowAdded = allowAdded;
+        this.allowChanged = allowChanged;
+    }
+
+    /** @param allowChanged whether a file may differ that was modified after the baseline */
+    public static boolean isUpToDate(
+            PieceReader baseline, PieceReader made, String source, boolean allowChanged)
+            throws IOException {
+        Optional<ManifestEntry> before = entry(baseline, source);
+        Optional<ManifestEntry> after = entry(made, source);
+        // The files of a dump are dated by its job, so only equal content proves anything.
+        boolean hasTimes = !Source.isNamed(source) || Source.parse(source).isTree();
+        if (before.isEmpty()
+                || after.isEmpty()
+                || !(hasTimes || TreeDiff.haveComparableChunks(baseline, made))) {
+            return false;
+        }
+        try {
+            TreeDiff.compareManifests(
+                    baseline,
+                    before.get(),
+                    made,
+                    after.get(),
+                    new BaselineCheck(
+                            baseline.header().record().backupTimeMicros(),
+                            hasTimes,
+                            hasTimes && allowChanged));
+            return true;
+        } catch (Behind e) {
+            return false;
+        }
+    }
+
+    private static Optional<ManifestEntry> entry(PieceReader piece, String source)
+            throws IOException {
+        String root = piece.header().record().root();
+        String path = Source.path(source);
+        return ClientResource.isIn(path, root)
+                ? piece.entry(path.substring(root.length()).replaceFirst("^/", ""))
+                : Optional.empty();
+    }
+
+    @Override
+    public void accept(TreeDiff.Change change) throws IOException {
+        long modified = change.entry().attributes().modified().micros();
+        boolean isForward =
+                switch (change.kind()) {
+                    case METADATA -> true;
+                    case REMOVED -> false;
+                    // An older file may be one that the other machine has deleted.
+                    case ADDED -> allowAdded && modified > baselineMicros;
+                    case CHANGED ->
+                            allowChanged
+                                    && modified
+                                            > Math.max(
+                                                    baselineMicros,
+                                                    Objects.requireNonNull(change.before())
+                                                            .attributes()
+                                                            .modified()
+                                                            .micros());
+                };
+        if (!isForward) {
+            throw new Behind();
+        }
+    }
+
+    @Override
+    public void damaged(byte[] path, String why) throws IOException {
+        throw new Behind();
+    }
+}

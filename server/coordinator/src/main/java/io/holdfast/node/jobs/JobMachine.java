@@ -1,0 +1,89 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Site;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Which of its client's machines a job runs on. That is the one of the active site, unless a backup's output says otherwise: the other
+ * machine is backed up for as long as it is in service. Pure.
+ */
+public final class JobMachine {
+    /** The param of a backup of the other machine. Its value is the backup's time, in epoch microseconds. */
+    private static final String OTHER_MACHINE = "other-machine";
+
+    private JobMachine() {}
+
+    /** Redirects a backup to the machine of the passive site. */
+    public static Job onOtherMachine(Job backup, long timeMicros) {
+        return JobPlanner.withOutputParam(backup, OTHER_MACHINE, Long.toString(timeMicros));
+    }
+
+    public static boolean isOther(JobRecord job) {
+        return job.isBackup() && JobPlanner.location(job.job()).param(OTHER_MACHINE).isPresent();
+    }
+
+    /** The site of the job's machine: DR for the stand-in. */
+    public static Site of(JobRecord job, ClientResource client) {
+        return job.row()
+                .flatMap(row -> BackupFacts.of(row).machine())
+                .orElseGet(() ->
+                        isOther(job)
+                                ? job.epoch().site().peer()
+                                : MachinesInService.addressed(client, job.epoch().site()));
+    }
+
+    /** Resolves the addresses of the job's machine and of its sources. */
+    public static StateQueries addresses(StateQueries lookup, JobRecord job) {
+        return isOther(job) ? lookup.resolvingAt(job.epoch().site().peer()) : lookup;
+    }
+
+    /** The time of a backup that is no import. */
+    static long timeMicros(JobRecord backup) {
+        return JobPlanner.location(backup.job())
+                .param(OTHER_MACHINE)
+                .filter(_ -> !backup.isLog())
+                .map(Long::parseLong)
+                .orElse(backup.openedMicros());
+    }
+
+    /** The sources of a backup for which its machine is not in service. */
+    static List<String> unconfirmed(StateQueries lookup, JobRecord backup) {
+        return MachinesInService.of(lookup.state(), backup.client())
+                .unconfirmed(
+                        MissingSourceDetector.sources(backup),
+                        of(backup, JobPlanner.clientOf(lookup, backup).view()),
+                        timeMicros(backup));
+    }
+
+    /** The fields that name a backup's machine. The unconfirmed sources are for readers without the cluster state. */
+    static Map<String, String> fields(
+            StateQueries lookup, JobRecord backup, ClientResource client) {
+        Map<String, String> fields = new TreeMap<>();
+        boolean isStandIn = of(backup, client) == Site.DR;
+        if (!isStandIn && backup.epoch().site() == Site.DR) {
+            fields.put(BackupFacts.OWN_AGENT, "true");
+        }
+        if (backup.isImport()) {
+            return fields;
+        }
+        fields.put(
+                BackupFacts.MACHINE,
+                client.drAddress().filter(_ -> isStandIn).orElse(client.address()).host());
+        if (isStandIn) {
+            fields.put(BackupFacts.STAND_IN, "true");
+        }
+        List<String> unconfirmed = unconfirmed(lookup, backup);
+        if (!unconfirmed.isEmpty()) {
+            fields.put(BackupFacts.UNCONFIRMED, String.join("\n", unconfirmed));
+        }
+        return fields;
+    }
+}

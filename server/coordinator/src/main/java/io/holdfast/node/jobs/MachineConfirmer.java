@@ -1,0 +1,209 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.MergedCatalogReader;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
+import io.holdfast.transport.wire.RemoteException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Puts a machine into service when a job shows that it has a source's current data; see docs/stand-ins.md. Blocks; thread-safe. */
+record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
+    private static final Logger LOG = LoggerFactory.getLogger(MachineConfirmer.class);
+
+    /** A write is refused when another job or an operator has confirmed a source at the same moment. */
+    private static final int MAX_ATTEMPTS = 10;
+
+    /** WAL that reaches beyond a backup has begun at most so long before it. */
+    private static final long MAX_WAL_JOB_MICROS = TimeUnit.HOURS.toMicros(2);
+
+    /** Confirms the sources that their application replicates. */
+    void confirmReplicated(JobRecord backup) throws InterruptedException {
+        confirm(
+                backup,
+                backup.openedMicros(),
+                () ->
+                        unconfirmed(backup)
+                                .filter(
+                                        MachinesInService.of(store.state(), backup.client())
+                                                ::isReplicated));
+    }
+
+    /** Confirms the sources whose last confirmed backup, if there is any, is of this same machine. */
+    void confirmUncontested(JobRecord backup) throws InterruptedException {
+        ComparisonPlanner planner = new ComparisonPlanner(lookup(), peers, backup);
+        confirm(
+                backup,
+                backup.openedMicros(),
+                () ->
+                        unconfirmed(backup)
+                                .filter(source ->
+                                        Stream.concat(
+                                                        planner
+                                                                .lastConfirmed(source)
+                                                                .map(CatalogRow::record)
+                                                                .stream(),
+                                                        recorded(backup.client(), source))
+                                                .max(
+                                                        Comparator.comparingLong(
+                                                                CatalogRecord::backupTimeMicros))
+                                                .filter(last ->
+                                                        !BackupFacts.of(last)
+                                                                .machine()
+                                                                .equals(
+                                                                        Optional.of(
+                                                                                machineOf(backup))))
+                                                .isEmpty()));
+    }
+
+    /** The cluster state also knows backups that have not left the lost site. */
+    private Stream<CatalogRecord> recorded(UUID client, String source) {
+        ClusterState state = store.state();
+        return state.jobsOf(client).stream()
+                .filter(JobRecord::isLiveBackup)
+                .flatMap(job -> job.row().stream())
+                .filter(row ->
+                        BackupQuery.UNDATED
+                                .containing(source)
+                                .allows(BackupFactsReader.of(state, row)))
+                .limit(1);
+    }
+
+    /** Confirms what a job that has succeeded proves. */
+    void confirmBy(JobRecord job, Outcome outcome) throws InterruptedException {
+        if (job.isLiveBackup() && !JobMachine.isOther(job)) {
+            confirm(
+                    job,
+                    job.openedMicros(),
+                    () ->
+                            unconfirmed(job)
+                                    .filter(source ->
+                                            outcome.getUpToDateList().contains(source)
+                                                    || runsOnRestoredFolder(job, source, outcome)));
+        } else if (job.isRestore()) {
+            // A backup that began during the restore may have read half of it.
+            long after =
+                    jobsOfEpoch(job)
+                                    .mapToLong(JobRecord::openedMicros)
+                                    .reduce(job.openedMicros(), Math::max)
+                            + 1;
+            confirm(
+                    job,
+                    after,
+                    () -> broughtUpToDate(job).filter(source -> !WalSource.isBase(source)));
+        }
+    }
+
+    /** The note for a backup that stays unconfirmed. */
+    Optional<String> note(JobRecord backup, CatalogRecord row) {
+        String machine = BackupFacts.of(row).machineName();
+        if (JobMachine.isOther(backup)) {
+            return Optional.of(
+                    "This is of the client's other machine ("
+                            + machine
+                            + "), which is still in service");
+        }
+        return Optional.of(MachinesInService.of(store.state(), row.client()).unconfirmed(row))
+                .filter(sources -> !sources.isEmpty())
+                .map(sources ->
+                        "Unconfirmed: this machine (%s) is not known to have the current data of %s, so restores skip this backup; see: holdfast status"
+                                .formatted(
+                                        machine,
+                                        AgentReportTruncator.line(String.join(", ", sources))));
+    }
+
+    private boolean runsOnRestoredFolder(JobRecord backup, String source, Outcome outcome) {
+        return jobsOfEpoch(backup)
+                .filter(job -> job.isRestore() && job.state().isComplete())
+                .filter(restore ->
+                        outcome.getTotals().getRestoredByList().contains(restore.id().toString()))
+                .flatMap(this::broughtUpToDate)
+                .anyMatch(source::equals);
+    }
+
+    private Stream<String> broughtUpToDate(JobRecord restore) {
+        StateQueries lookup = lookup();
+        if (machineOf(restore) == Site.LOCAL
+                && MachinesInService.of(lookup.state(), restore.client()).changes().isEmpty()) {
+            return Stream.empty(); // spares nearly all restores the catalog
+        }
+        CatalogRecord row;
+        try {
+            row =
+                    peers.catalogRow(lookup, JobPlanner.pieceOf(restore.job()).orElseThrow())
+                            .record();
+        } catch (RemoteException e) {
+            LOG.warn("Restore {} confirms no source: {}", restore.id(), e.getMessage());
+            return Stream.empty();
+        }
+        List<String> sources = InPlaceRestores.sources(restore, row);
+        if (sources.isEmpty()) {
+            return Stream.empty();
+        }
+        List<BackupFacts> history =
+                new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
+                        .history(restore.client(), restore.openedMicros())
+                        .map(other -> BackupFactsReader.of(lookup.state(), other.record()))
+                        .takeWhile(other ->
+                                other.timeMicros() > row.backupTimeMicros() - MAX_WAL_JOB_MICROS)
+                        .toList();
+        BackupFacts restored = BackupFactsReader.of(lookup.state(), row);
+        return sources.stream().filter(source -> InPlaceRestores.isLast(restored, source, history));
+    }
+
+    /** Without an answer from the catalogs, the sources stay unconfirmed and the job goes on. */
+    private void confirm(JobRecord job, long fromMicros, Supplier<Stream<String>> proven)
+            throws InterruptedException {
+        try {
+            List<String> sources = proven.get().toList();
+            for (int i = 0; i < MAX_ATTEMPTS && !sources.isEmpty(); i++) {
+                MachinesInService machines = MachinesInService.of(store.state(), job.client());
+                MachinesInService next = machines.with(sources, machineOf(job), fromMicros);
+                if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))) {
+                    return;
+                }
+                store.submitWhileLeading(next.toCommand(), UUID.randomUUID());
+            }
+        } catch (ApiException e) {
+            LOG.warn("Job {} confirms no source: {}", job.id(), e.getMessage());
+        }
+    }
+
+    private Stream<JobRecord> jobsOfEpoch(JobRecord job) {
+        return store.state().jobsOf(job.client()).stream()
+                .filter(other -> other.epoch().equals(job.epoch()));
+    }
+
+    private Stream<String> unconfirmed(JobRecord backup) {
+        return JobMachine.unconfirmed(lookup(), backup).stream();
+    }
+
+    private Site machineOf(JobRecord job) {
+        return JobMachine.of(job, JobPlanner.clientOf(lookup(), job).view());
+    }
+
+    private StateQueries lookup() {
+        return StateQueries.in(store.state());
+    }
+}

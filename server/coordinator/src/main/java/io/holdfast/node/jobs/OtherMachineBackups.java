@@ -1,0 +1,102 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Uuid7;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Backs up a client's machine at the passive site for as long as that is in service and answers. It goes first, so that the machine which
+ * takes over is compared with current data. Blocks; thread-safe.
+ *
+ * @param follow runs a job that was opened
+ */
+record OtherMachineBackups(
+        RaftClusterStateStore store, NodeRpcClients peers, Consumer<UUID> follow) {
+    private static final Logger LOG = LoggerFactory.getLogger(OtherMachineBackups.class);
+
+    /** The longest delay of the backup that was ordered. */
+    private static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    static boolean isRunning(ClusterState state, UUID client) {
+        return state.openJobs().stream()
+                .anyMatch(job ->
+                        job.client().equals(client)
+                                && job.isLiveBackup()
+                                && JobMachine.isOther(job));
+    }
+
+    /** Runs before a job takes its slots. A new leader may repeat it. */
+    void before(JobRecord job, BooleanSupplier isStopped) throws InterruptedException {
+        if (!(job.isLiveBackup() || job.isLog())
+                || JobMachine.isOther(job)
+                || job.state() != JobState.OPEN) {
+            return;
+        }
+        MachineConfirmer confirmer = new MachineConfirmer(store, peers);
+        confirmer.confirmReplicated(job);
+        try {
+            StateQueries lookup = StateQueries.in(store.state());
+            if (job.isLog() || JobMachine.unconfirmed(lookup, job).isEmpty()) {
+                return;
+            }
+            open(job);
+        } catch (ApiException e) {
+            LOG.warn(
+                    "The other machine is not backed up before job {}: {}",
+                    job.id(),
+                    e.getMessage());
+        }
+        long began = System.nanoTime();
+        while (isRunning(store.state(), job.client())) {
+            if (isStopped.getAsBoolean() || System.nanoTime() - began > MAX_WAIT.toNanos()) {
+                return;
+            }
+            Thread.sleep(POLL);
+        }
+        confirmer.confirmUncontested(job);
+    }
+
+    private void open(JobRecord ordered) {
+        StateQueries lookup = StateQueries.in(store.state());
+        StateQueries.Client client = JobPlanner.clientOf(lookup, ordered);
+        UUID name =
+                UUID.nameUUIDFromBytes(
+                        ("other-machine/" + ordered.id()).getBytes(StandardCharsets.UTF_8));
+        UUID id =
+                Uuid7.of(
+                        ordered.openedMicros() / 1000,
+                        name.getMostSignificantBits(),
+                        name.getLeastSignificantBits());
+        if (lookup.state().job(id).isPresent()
+                || isRunning(lookup.state(), client.id())
+                || !OtherMachineProbe.answersNow(lookup, peers, client)) {
+            return;
+        }
+        // It is dated just before the ordered backup, with which this machine's service may end.
+        Job job =
+                JobMachine.onOtherMachine(
+                        JobPlanner.repeat(lookup, client, ordered.job(), id),
+                        ordered.openedMicros() - 1);
+        // A full backup by hand would accept a source that has shrunk, which nobody has asked for
+        // on this machine.
+        store.submit(
+                new StateCommand.JobOpened(job, ordered.kind(), client.id(), "incremental"), id);
+        follow.accept(id);
+    }
+}

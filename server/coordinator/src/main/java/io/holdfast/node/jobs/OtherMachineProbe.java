@@ -1,0 +1,73 @@
+package io.holdfast.node.jobs;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Finds out whether a client's machine at the passive site answers. Thread-safe. */
+public final class OtherMachineProbe {
+    /** Short, because a lost site drops packets, and the stand-in's backup waits. */
+    private static final int CONNECT_MILLIS = 1_000;
+
+    private static final Duration HANDSHAKE = Duration.ofSeconds(10);
+    private static final Duration MAX_AGE = Duration.ofSeconds(30);
+
+    private final NodeRpcClients peers;
+    private final Cache<UUID, CompletableFuture<Boolean>> recent =
+            CacheBuilder.newBuilder().expireAfterWrite(MAX_AGE).build();
+
+    public OtherMachineProbe(NodeRpcClients peers) {
+        this.peers = peers;
+    }
+
+    /** Whether the machine has answered lately. Does not block: false while a probe runs. */
+    public boolean hasAnswered(StateQueries lookup, StateQueries.Client client) {
+        return recent.asMap()
+                .computeIfAbsent(
+                        client.id(),
+                        _ ->
+                                CompletableFuture.supplyAsync(
+                                        () -> answersNow(lookup, peers, client),
+                                        Thread::startVirtualThread))
+                .getNow(false);
+    }
+
+    /** Blocks. False also where the client's group allows stand-ins only. */
+    static boolean answersNow(
+            StateQueries lookup, NodeRpcClients peers, StateQueries.Client client) {
+        ClientResource view = client.view();
+        boolean isOriginal = lookup.state().epoch().site() == Site.DR;
+        if (view.drAddress().isEmpty() || (isOriginal && lookup.group(client).standInsOnly())) {
+            return false;
+        }
+        Endpoint agent = isOriginal ? view.address() : view.drAddress().get();
+        try (Socket socket = new Socket()) {
+            if (isOriginal && view.roaming()) {
+                var _ =
+                        peers.agent(agent, client.id(), HANDSHAKE)
+                                .describe(
+                                        DescribeRequest.newBuilder()
+                                                .setContext(peers.context())
+                                                .build());
+                return true;
+            }
+            socket.connect(
+                    new InetSocketAddress(agent.host(), agent.requirePort()), CONNECT_MILLIS);
+        } catch (IOException | StatusRuntimeException e) {
+            return false;
+        }
+        return peers.answers(agent, client.id(), HANDSHAKE);
+    }
+}

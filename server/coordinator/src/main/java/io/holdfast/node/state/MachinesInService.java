@@ -1,0 +1,160 @@
+package io.holdfast.node.state;
+
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Which of a client's two machines was in service for each source, and when. A machine is named by its site: DR for the stand-in. The
+ * original one is in service until a change says otherwise. Pure.
+ *
+ * <p>A backup is <i>unconfirmed</i> for a source if its machine was not in service when it began. This is derived and not stored with the
+ * backup, because a site that is cut off goes on backing up a machine that has been replaced. The changes are kept in an {@code
+ * OWNER_NOTE}, which older nodes know.
+ *
+ * @param changes oldest first
+ * @param replicated the sources that their application replicates, so that the active site's machine always has their data
+ * @param version of the resource that this was read from
+ */
+public record MachinesInService(
+        UUID client, List<MachinesInService.Change> changes, Set<String> replicated, long version) {
+    private static final String NAME = "machines ";
+    private static final String REPLICATED = "replicated";
+    private static final String CHANGES = "changes";
+
+    /** A machine's entry into service for a source and all below it, in epoch microseconds. */
+    public record Change(long fromMicros, Site machine, String source) {
+        private static Change parse(String line) {
+            String[] words = line.split(" ", 3);
+            return new Change(Long.parseLong(words[0]), Site.valueOf(words[1]), words[2]);
+        }
+
+        private String text() {
+            return fromMicros + " " + machine.name() + " " + source;
+        }
+    }
+
+    public MachinesInService {
+        changes = changes.stream().sorted(Comparator.comparingLong(Change::fromMicros)).toList();
+        replicated = Collections.unmodifiableSet(new TreeSet<>(replicated));
+    }
+
+    public static MachinesInService of(ClusterState state, UUID client) {
+        Optional<VersionedResource> note = state.resource(Resource.Type.OWNER_NOTE, NAME + client);
+        Map<String, String> info = note.map(found -> found.resource().info()).orElse(Map.of());
+        return new MachinesInService(
+                client,
+                info.getOrDefault(CHANGES, "").lines().map(Change::parse).toList(),
+                info.getOrDefault(REPLICATED, "").lines().collect(Collectors.toSet()),
+                note.map(VersionedResource::version).orElse(StateCommand.NEW));
+    }
+
+    /** The machine that a client's name refers to while a site is active. */
+    public static Site addressed(ClientResource client, Site active) {
+        return client.drAddress().isPresent() ? active : Site.LOCAL;
+    }
+
+    /** Writes these changes, unless others were written since they were read. */
+    public StateCommand toCommand() {
+        String name = NAME + client;
+        Map<String, String> info =
+                Map.of(
+                        CHANGES,
+                        changes.stream().map(Change::text).collect(Collectors.joining("\n")),
+                        REPLICATED,
+                        String.join("\n", replicated));
+        return new StateCommand.PutResource(
+                new Resource(
+                        UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)),
+                        "",
+                        "",
+                        name,
+                        Resource.Type.OWNER_NOTE,
+                        info,
+                        Optional.empty(),
+                        Map.of()),
+                version);
+    }
+
+    /** The machine that was in service for a source at a time. */
+    public Site at(String source, long micros) {
+        return changes.reversed().stream()
+                .filter(change -> change.fromMicros() <= micros && isIn(source, change.source()))
+                .map(Change::machine)
+                .findFirst()
+                .orElse(Site.LOCAL);
+    }
+
+    /** The sources, or folders in them, for which a machine was not in service at a time. */
+    public List<String> unconfirmed(List<String> sources, Site machine, long micros) {
+        return sources.stream()
+                .flatMap(source ->
+                        at(source, micros) != machine
+                                ? Stream.of(source)
+                                : changes.stream()
+                                        .map(Change::source)
+                                        .filter(part ->
+                                                isIn(part, source) && at(part, micros) != machine))
+                .distinct()
+                .toList();
+    }
+
+    /** The unconfirmed sources of a backup; none if it names no machine. */
+    public List<String> unconfirmed(CatalogRecord backup) {
+        BackupFacts facts = BackupFacts.of(backup);
+        return backup.optional().containsKey(BackupFacts.MACHINE)
+                ? unconfirmed(facts.sources(), facts.machine().orElseThrow(), facts.timeMicros())
+                : List.of();
+    }
+
+    /** Whether a machine is confirmed for a source without evidence. */
+    public boolean isReplicated(String source) {
+        return replicated.stream().anyMatch(above -> isIn(source, above));
+    }
+
+    /** Puts a machine into service. Later changes of these sources are dropped: only a wrong clock can have dated them. */
+    public MachinesInService with(List<String> sources, Site machine, long fromMicros) {
+        List<Change> next = new ArrayList<>(changes);
+        next.removeIf(change ->
+                change.fromMicros() >= fromMicros
+                        && sources.stream().anyMatch(source -> isIn(change.source(), source)));
+        new MachinesInService(client, next, replicated, version)
+                .unconfirmed(sources, machine, fromMicros)
+                .forEach(source -> next.add(new Change(fromMicros, machine, serverOf(source))));
+        return new MachinesInService(client, next, replicated, version);
+    }
+
+    /** Records whether the application replicates these sources. */
+    public MachinesInService withReplicated(List<String> sources, boolean isReplicated) {
+        Set<String> next = new TreeSet<>(replicated);
+        sources.forEach(isReplicated ? next::add : next::remove);
+        return new MachinesInService(client, changes, next, version);
+    }
+
+    /** Whether a source is another one, or below it. WAL counts as its server. */
+    public static boolean isIn(String source, String above) {
+        return ClientResource.isIn(serverOf(source), serverOf(above));
+    }
+
+    private static String serverOf(String source) {
+        return WalSource.isWal(source) ? WalSource.baseOf(source) : source;
+    }
+}

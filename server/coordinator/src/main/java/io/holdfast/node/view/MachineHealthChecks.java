@@ -1,0 +1,73 @@
+package io.holdfast.node.view;
+
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import java.util.List;
+import java.util.Optional;
+
+/** Reports the clients whose machine has taken over, and is backed up without being confirmed. Pure. */
+public final class MachineHealthChecks {
+    private MachineHealthChecks() {}
+
+    public static List<HealthChecks.Fact> facts(StateQueries lookup) {
+        return lookup.clients().stream()
+                .filter(client -> !client.view().retired())
+                .flatMap(client -> need(lookup.state(), client).stream())
+                .<HealthChecks.Fact>map(HealthChecks.Fact.Stated::new)
+                .toList();
+    }
+
+    /** The sources for which the machine at the active site is not in service. */
+    static List<String> unconfirmed(ClusterState state, StateQueries.Client client) {
+        MachinesInService machines = MachinesInService.of(state, client.id());
+        return machines
+                .unconfirmed(
+                        client.view().sources(),
+                        MachinesInService.addressed(client.view(), state.epoch().site()),
+                        Long.MAX_VALUE)
+                .stream()
+                .filter(source -> !machines.isReplicated(source))
+                .toList();
+    }
+
+    private static Optional<StatusView.Need> need(ClusterState state, StateQueries.Client client) {
+        List<String> sources = unconfirmed(state, client);
+        if (sources.isEmpty()) {
+            return Optional.empty();
+        }
+        String name = client.view().name();
+        return state.jobsOf(client.id()).stream()
+                .filter(job ->
+                        job.epoch().equals(state.epoch())
+                                && !JobMachine.isOther(job)
+                                && BackupFactsReader.isUnconfirmed(state, job))
+                .findFirst()
+                .map(job ->
+                        new StatusView.Need(
+                                "unconfirmed",
+                                "client " + name,
+                                "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it%s. Only if it has the right data already, confirm it"
+                                        .formatted(
+                                                name,
+                                                BackupFacts.of(job.row().orElseThrow())
+                                                        .machineName(),
+                                                AgentReportTruncator.line(
+                                                        String.join(", ", sources)),
+                                                restoreCommand(name, sources.getFirst())),
+                                "holdfast client confirm " + name));
+    }
+
+    /** Empty for a source that needs quotes, or options of its own. */
+    private static String restoreCommand(String client, String source) {
+        return source.matches("/[\\w/.-]*")
+                ? " (holdfast restore %1$s:%2$s --target %2$s --overwrite changed)"
+                        .formatted(client, source)
+                : "";
+    }
+}
