@@ -45,12 +45,23 @@ final class BackupReadOptions {
     BackupReader open(CommonOptions common, CommandOutput output)
             throws IOException, InterruptedException {
         ClientKeys own = agentConfig == null ? null : keys(agentConfig);
-        return new BackupReader(
-                stores.isGiven()
-                        ? stores.open(mbr, output)
-                        : new ClusterBackups(ClusterClient.open(common.context(), output::note)),
-                passphraseFile,
-                own);
+        BackupReader reader =
+                new BackupReader(
+                        stores.isGiven()
+                                ? stores.open(mbr, output)
+                                : new ClusterBackups(
+                                        ClusterClient.open(common.context(), output::note)),
+                        passphraseFile,
+                        own);
+        if (stores.isGiven()) {
+            try {
+                reader.readClusterState();
+            } catch (IOException | RuntimeException e) {
+                reader.close();
+                throw e;
+            }
+        }
+        return reader;
     }
 
     private static ClientKeys keys(Path config) throws IOException {

@@ -26,6 +26,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,6 +50,18 @@ final class BackupReader implements Closeable {
         this.own = own;
         this.source = source;
         this.passphraseFile = passphraseFile;
+    }
+
+    /** Asks for the passphrase before a backup is chosen, since marks and names decide that. */
+    void readClusterState() throws IOException {
+        source.readClusterState(own == null ? Optional.of(passphrase()) : Optional.empty());
+    }
+
+    private char[] passphrase() throws IOException {
+        if (passphrase == null) {
+            passphrase = PassphraseReader.read(passphraseFile, false);
+        }
+        return passphrase;
     }
 
     BackupSource source() {
@@ -191,11 +204,8 @@ final class BackupReader implements Closeable {
     private RecoveryKey key(PieceHeader header) throws IOException {
         RecoveryKey key = keys.get(header.domain());
         if (key == null) {
-            if (passphrase == null) {
-                passphrase = PassphraseReader.read(passphraseFile, false);
-            }
             try {
-                key = source.unlock(header.domain(), passphrase);
+                key = source.unlock(header.domain(), passphrase());
             } catch (WrongPassphrase e) {
                 throw new CliException(
                         ExitCode.FAILED,

@@ -8,6 +8,7 @@ import io.holdfast.node.api.PieceView;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,9 @@ interface BackupSource extends Closeable {
 
     /** Those of a client, by name or id, or else of all; newest first. */
     List<PieceView> of(@Nullable String client);
+
+    /** Adds what the cluster state knows to the backups of a bare store. */
+    default void readClusterState(Optional<char[]> passphrase) {}
 
     PieceHeader header(PieceView backup) throws IOException;
 

@@ -5,8 +5,10 @@ import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.ClientResource;
+import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -36,6 +38,13 @@ final class BackupsCommand extends ApiCommand {
             description = "Maximum number of backups. Default: ${DEFAULT-VALUE}.")
     private int limit;
 
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description =
+                    "With --store: also read the backups' labels and their clients' present names.")
+    private @Nullable Path passphraseFile;
+
     @Mixin private StoreOptions stores = new StoreOptions();
 
     @Override
@@ -46,15 +55,26 @@ final class BackupsCommand extends ApiCommand {
     @Override
     int runItself(CommandOutput output) throws Exception {
         try (StoreBackups store = stores.open(null, output)) {
+            if (passphraseFile != null) {
+                store.readClusterState(Optional.of(PassphraseReader.read(passphraseFile, false)));
+            }
             List<PieceView> all = client == null ? store.all() : store.of(client);
             showStored(all.stream().limit(Math.max(1, limit)).toList(), all.size(), output);
             return store.isDamaged() ? ExitCode.INCOMPLETE : ExitCode.DONE;
         }
     }
 
-    private static void showStored(List<PieceView> pieces, int all, CommandOutput output) {
+    private void showStored(List<PieceView> pieces, int all, CommandOutput output) {
         CliFormat.Table table =
-                new CliFormat.Table("BACKUP", "CLIENT", "BACKED UP", ">SIZE", ">FILES", "WHAT");
+                new CliFormat.Table(
+                        "BACKUP",
+                        "CLIENT",
+                        "BACKED UP",
+                        ">SIZE",
+                        ">FILES",
+                        "LABEL",
+                        "MACHINE",
+                        "WHAT");
         for (PieceView piece : pieces) {
             table.row(
                     piece.piece().toString(),
@@ -62,10 +82,16 @@ final class BackupsCommand extends ApiCommand {
                     CliFormat.time(piece.backupTime()),
                     CliFormat.bytes(piece.sizeBytes()),
                     files(piece),
+                    piece.facts().labelWords(),
+                    piece.facts().machineName(),
                     sources(piece));
         }
         output.result(pieces, table.isEmpty() ? "The store has no backups." : table.toString());
-        output.note("A store does not record which backups have expired, or lack a source.");
+        output.note(
+                "A store may also have backups that have expired."
+                        + (passphraseFile == null
+                                ? " To see which are suspect, bad or incomplete, add --passphrase-file."
+                                : ""));
         if (all > pieces.size()) {
             output.note(
                     CliFormat.count(all - pieces.size())
@@ -121,6 +147,8 @@ final class BackupsCommand extends ApiCommand {
                         "CHANGED FILES",
                         "SAFETY",
                         "CATALOG",
+                        "LABEL",
+                        "MACHINE",
                         "WHAT");
         for (PieceView piece : pieces) {
             table.row(
@@ -142,6 +170,8 @@ final class BackupsCommand extends ApiCommand {
                                     ? ", only at " + piece.keptAt().getFirst()
                                     : ""),
                     piece.originCatalog(),
+                    piece.facts().labelWords(),
+                    piece.facts().machineName(),
                     sources(piece));
         }
         output.result(

@@ -1,8 +1,10 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Implements the commands that work on a node's local files. Found by {@link java.util.ServiceLoader}. Methods block, write
@@ -69,6 +72,15 @@ public interface RecoveryRunner {
             UnlockedMbr mbr, Path store, Consumer<String> unread) {
         return List.of();
     }
+
+    /** What the newest cluster state in these stores knows of a backup; empty if none can be read. */
+    default Optional<Function<CatalogRecord, StoredFacts>> backupFacts(
+            UnlockedMbr mbr, List<Path> stores, Consumer<String> unread) {
+        return Optional.empty();
+    }
+
+    /** The facts of a backup, with its client's present name. */
+    record StoredFacts(String clientName, BackupFacts facts) {}
 
     /**
      * Gives the catalog of a stopped node the rows that it lacks of a store's backups.

@@ -9,6 +9,9 @@ import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.BucketRecovery;
 import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
@@ -35,15 +38,17 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The backups in bare stores. Without the cluster state, nothing is known of their expiry or of the other site. */
+/** The backups in bare stores. Their marks and present names are in the stores' copy of the cluster state, which takes the passphrase. */
 final class StoreBackups implements BackupSource {
-    /** The state of a backup that was found in a store. */
-    private static final String STATE = "IN_STORE";
+    /** A cautious estimate of the heap for a cluster state, which short commands may not have. */
+    private static final int HEAP_PER_RECORD_BYTE = 20;
 
     private static final String SEE_BACKUPS = "See: holdfast backups --store DIR";
 
@@ -54,6 +59,8 @@ final class StoreBackups implements BackupSource {
     private final CommandOutput output;
     private final StoreSet stores;
     private final Map<UUID, PieceHeader> headers = new LinkedHashMap<>();
+    private Function<CatalogRecord, RecoveryRunner.StoredFacts> known =
+            header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header));
 
     /** @param mbr for a store that has no keys of its own */
     StoreBackups(List<String> named, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
@@ -111,11 +118,67 @@ final class StoreBackups implements BackupSource {
         return headers.values().stream().map(header -> view(header.record())).toList();
     }
 
-    private static PieceView view(CatalogRecord record) {
+    @Override
+    public void readClusterState(Optional<char[]> passphrase) {
+        passphrase
+                .flatMap(this::openClusterState)
+                .ifPresentOrElse(
+                        facts -> known = facts,
+                        () ->
+                                output.note(
+                                        "The store's cluster state is not read, so suspect and bad backups are not recognised."));
+    }
+
+    private Optional<Function<CatalogRecord, RecoveryRunner.StoredFacts>> openClusterState(
+            char[] passphrase) {
+        List<Path> readable = folders.stream().filter(StoreBackups::hasStateThatFits).toList();
+        Optional<StoreKeysFile> keys =
+                readable.stream()
+                        .flatMap(folder -> StoreKeysFile.read(folder, _ -> {}).stream())
+                        .findFirst();
+        Optional<RecoveryRunner> runner = ServiceLoader.load(RecoveryRunner.class).findFirst();
+        if (keys.isEmpty() || runner.isEmpty()) {
+            return Optional.empty();
+        }
+        try (UnlockedMbr unlocked =
+                UnlockedMbr.open(
+                        keys.get().mbr(),
+                        readable.getFirst(),
+                        passphrase,
+                        InstantSource.system(),
+                        new SecureRandom())) {
+            return runner.get().backupFacts(unlocked, readable, output::note);
+        } catch (IOException | WrongPassphrase | RuntimeException e) {
+            return Optional
+                    .empty(); // the backups must open whatever has become of the cluster state
+        }
+    }
+
+    private static boolean hasStateThatFits(Path store) {
+        long bytes = store.resolve("RECORD").toFile().length();
+        return bytes > 0 && bytes < Runtime.getRuntime().maxMemory() / HEAP_PER_RECORD_BYTE;
+    }
+
+    private PieceView view(CatalogRecord record) {
+        RecoveryRunner.StoredFacts stored = known.apply(record);
+        String state = stored.facts().isEnding() ? stored.facts().state() : BackupFacts.IN_STORE;
+        Map<String, String> fields = new TreeMap<>(record.optional());
+        fields.keySet().removeAll(List.of(BackupFacts.UNCONFIRMED, BackupMark.FIELD));
+        fields.putAll(stored.facts().fields());
+        fields.put(
+                BackupLabel.FIELD,
+                new BackupFacts(
+                                record.dataPiece(),
+                                record.type(),
+                                record.backupTimeMicros(),
+                                state,
+                                fields)
+                        .label()
+                        .word());
         return new PieceView(
                 record.piece(),
                 record.client(),
-                record.clientName(),
+                stored.clientName(),
                 record.dataPiece(),
                 record.type(),
                 record.owner(),
@@ -127,9 +190,9 @@ final class StoreBackups implements BackupSource {
                 record.originCatalog(),
                 Protection.NOT_APPLICABLE,
                 null,
-                STATE,
+                state,
                 List.of(),
-                record.optional());
+                fields);
     }
 
     /** The backups of the client with this name or id, newest first. @throws CliException when it has none */
@@ -152,8 +215,10 @@ final class StoreBackups implements BackupSource {
         return own;
     }
 
-    private static boolean isOf(PieceView backup, String client) {
-        return backup.clientName().equals(client) || backup.client().toString().equals(client);
+    private boolean isOf(PieceView backup, String client) {
+        return header(backup).record().clientName().equals(client)
+                || backup.clientName().equals(client)
+                || backup.client().toString().equals(client);
     }
 
     private static CliException notFound(String which) {

@@ -5,16 +5,24 @@ import io.holdfast.node.cli.RecoveryReport;
 import io.holdfast.node.cli.RecoveryRunner;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.ClientNames;
 import io.holdfast.node.stores.StateBackupFile;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** The {@link RecoveryRunner} that uses the system's clock and random source. */
 public final class DefaultRecoveryRunner implements RecoveryRunner {
@@ -54,6 +62,26 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
                         copy.tail().materialize().resources(Resource.Type.DOMAIN_KEY).stream())
                 .map(key -> DomainKeyResource.of(key.resource()))
                 .toList();
+    }
+
+    @Override
+    public Optional<Function<CatalogRecord, StoredFacts>> backupFacts(
+            UnlockedMbr mbr, List<Path> stores, Consumer<String> unread) {
+        return stores.stream()
+                .flatMap(store ->
+                        StateBackupFile.read(store, mbr.clusterKey().getPrivate(), unread).stream())
+                .max(
+                        Comparator.comparing(StateBackupFile::promise)
+                                .thenComparingLong(copy -> copy.tail().lastIndex()))
+                .map(copy -> copy.tail().materialize())
+                .map(state -> header -> factsOf(state, header));
+    }
+
+    /** The job's row has what the leader has found, such as a missing source. */
+    private static StoredFacts factsOf(ClusterState state, CatalogRecord header) {
+        CatalogRecord row =
+                JobPlanner.makerOf(state, header.piece()).flatMap(JobRecord::row).orElse(header);
+        return new StoredFacts(ClientNames.of(state, row), BackupFactsReader.of(state, row));
     }
 
     @Override

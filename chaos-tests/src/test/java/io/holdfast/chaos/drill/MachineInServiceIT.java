@@ -1,0 +1,181 @@
+package io.holdfast.chaos.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.StatusView;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A machine with outdated files takes over. Both agents read one folder, into which the test puts the disk of the machine at work. */
+class MachineInServiceIT {
+    private SmallCluster cluster;
+    private int restores;
+
+    @BeforeEach
+    void backUpDecember() throws Exception {
+        cluster = new SmallCluster();
+        cluster.sh(
+                "rm -r source/*; echo march >source/f; touch -d -1hour source/f; cp -a source march; echo december >source/f");
+        cluster.backup();
+        cluster.awaitAllProtected();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        cluster.close();
+    }
+
+    @Test
+    void aRestoreConfirmsTheStandInAndThenTheOriginal() throws Exception {
+        cluster.loseLocalSiteAndFailOver();
+        cluster.sh("mv source december; cp -a march source");
+        JobView stale = cluster.holdfast.backup("crit", false);
+
+        assertThat(stale.safety().green()).isFalse();
+        assertThat(cluster.says(0, "backups"))
+                .containsPattern("unconfirmed +stand-in " + cluster.dr(22));
+        assertThat(confirmCommands()).containsExactly("holdfast client confirm crit");
+        assertThat(restored()).isEqualTo("december");
+        assertThat(restored("--last-clean")).isEqualTo("december");
+        assertThat(fromStore("d1")).isEqualTo("december");
+
+        cluster.sh("echo written to >>source/f");
+        restoreInPlace("--dry-run");
+        cluster.backup();
+        assertThat(restored()).as("an outdated file with a new time").isEqualTo("december");
+
+        restoreInPlace();
+        assertThat(confirmCommands()).isEmpty();
+        cluster.sh("echo january >source/f");
+        cluster.backup();
+        assertThat(restored()).isEqualTo("january");
+
+        cluster.launch.server("l1");
+        cluster.launch.agent("crit-local");
+        switchover("local");
+        cluster.processes.kill(List.of("agent-crit-dr"));
+        cluster.sh("rm -r source; mv december source");
+        cluster.backup();
+        assertThat(restored()).isEqualTo("january");
+        assertThat(fromStore("l1")).isEqualTo("january");
+
+        restoreInPlace();
+        cluster.sh("echo february >source/f");
+        cluster.backup();
+        assertThat(restored()).isEqualTo("february");
+    }
+
+    @Test
+    void theLivingOriginalIsBackedUpUntilAnOperatorConfirms() throws Exception {
+        cluster.sh(
+                """
+                cp -a source local; cp -a march dr; echo january >local/f
+                for site in local dr; do
+                    hooks=cluster/agents/crit-$site/hooks; mkdir -p $hooks
+                    printf '#!/bin/sh\\ncp -a %s/f %s\\n' "$PWD/$site" "$PWD/source" >$hooks/disk; chmod 755 $hooks/disk
+                done
+                """);
+        cluster.says(0, "client", "set", "crit", "--run-before", "disk");
+        switchover("dr");
+        cluster.backup();
+
+        assertThat(cluster.holdfast.pieces())
+                .extracting(backup -> backup.facts().label())
+                .containsExactly(
+                        BackupLabel.UNCONFIRMED, BackupLabel.GOOD, BackupLabel.NOT_CHECKED);
+        assertThat(restored()).isEqualTo("january");
+
+        cluster.says(2, "client", "confirm", "crit", "--source", "/mistyped");
+        cluster.sh("echo copied >dr/f");
+        cluster.says(0, "client", "confirm", "crit", "--always");
+        assertThat(restored()).isEqualTo("copied");
+
+        switchover("local");
+        cluster.backup();
+        assertThat(restored()).isEqualTo("january");
+        assertThat(cluster.holdfast.pieces())
+                .as("no further backup of the other machine")
+                .hasSize(5);
+    }
+
+    @Test
+    void aStandInWithCurrentDataConfirmsItselfAndTheCutOffOriginalDoesNotDisplaceIt()
+            throws Exception {
+        CliDriver dr = cluster.holdfast.asking("d1");
+        try (var _ = cluster.cutLink()) {
+            cluster.await(
+                    dr::status,
+                    status -> !status.members().stream().allMatch(StatusView.Member::reachable));
+            dr.failover();
+            cluster.sh("echo at dr >source/f");
+            dr.backup("crit", false);
+            cluster.sh("echo cut off >source/f");
+            cluster.holdfast.asking("l1").backup("crit", false);
+        }
+        cluster.await(dr::reconcile, report -> report.state().equals("DONE"));
+
+        assertThat(dr.pieces().getFirst().facts().label()).isEqualTo(BackupLabel.UNCONFIRMED);
+        assertThat(restored()).isEqualTo("at dr");
+    }
+
+    private void switchover(String site) throws Exception {
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        cluster.awaitAllProtected();
+        cluster.holdfast.switchover(site);
+    }
+
+    private List<String> confirmCommands() throws Exception {
+        return cluster.holdfast.status().needs().stream()
+                .filter(need -> need.kind().equals("unconfirmed"))
+                .map(StatusView.Need::next)
+                .toList();
+    }
+
+    private void restoreInPlace(String... more) {
+        restore(cluster.source, more);
+    }
+
+    private String restored(String... more) throws Exception {
+        Path target = cluster.folder.resolve("restored" + restores++);
+        restore(target, more);
+        return Files.readString(target.resolve("f")).strip();
+    }
+
+    private void restore(Path target, String... more) {
+        cluster.says(
+                0,
+                Stream.concat(
+                                Stream.of(
+                                        "restore",
+                                        "crit:" + cluster.source,
+                                        "--target",
+                                        target.toString(),
+                                        "--overwrite",
+                                        "changed"),
+                                Stream.of(more))
+                        .toArray(String[]::new));
+    }
+
+    private String fromStore(String node) throws Exception {
+        Path target = cluster.folder.resolve("extracted" + restores++);
+        cluster.says(
+                0,
+                "extract",
+                "crit",
+                "--store",
+                cluster.launch.store(node).toString(),
+                "--passphrase-file",
+                cluster.passphrase.toString(),
+                "--target",
+                target.toString());
+        return Files.readString(target.resolve("f")).strip();
+    }
+}
