@@ -32,8 +32,10 @@ import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.EndMessage;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
@@ -494,6 +496,30 @@ class HistoryTest {
         assertThat(HistoryRunExtractor.outcome(failedRestore(backup, 3, "A chunk is damaged")))
                 .get()
                 .hasToString("RESTORE_FAILED");
+    }
+
+    @Test
+    void theReasonDecidesWhetherARestoreHasFailedAndNotTheWording() throws Exception {
+        JobRecord backup = backUp(1);
+        int number = 2;
+        for (String stored :
+                List.of(
+                        EndMessage.stored(
+                                "The server has stopped; nothing was restored", EndReason.OTHER),
+                        "Its agent says: Nothing was restored: loading t failed with error 1064",
+                        "Its agent says: A binary log of this backup is damaged; nothing was restored")) {
+            assertThat(HistoryRunExtractor.outcome(failedRestore(backup, number++, stored)))
+                    .get()
+                    .hasToString("RESTORE_FAILED");
+        }
+
+        JobRecord refused =
+                failedRestore(backup, number, EndMessage.stored("It exists", EndReason.REFUSED));
+        assertThat(
+                        HistoryRunExtractor.outcome(
+                                cluster.reread().state().job(refused.id()).orElseThrow()))
+                .isEmpty();
+        assertThat(refused.message()).isEqualTo("It exists");
     }
 
     private JobRecord failedRestore(JobRecord backup, int number, String message) {

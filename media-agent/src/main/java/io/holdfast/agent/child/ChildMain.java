@@ -8,6 +8,7 @@ import io.holdfast.agent.files.RestoreVerifier;
 import io.holdfast.agent.files.VolumeMethod;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.OmissionReportingRestore;
+import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.proto.v1.ChildTask;
@@ -23,6 +24,7 @@ import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.FileDescriptor;
@@ -164,6 +166,8 @@ public final class ChildMain {
         return switch (thrown) {
             case PieceListingJob.NotFound _ -> failure.setKind(Failure.Kind.NO_SUCH_PATH);
             case StoreException.Corrupt _ -> failure.setKind(Failure.Kind.CORRUPT);
+            case JobFailed failed when failed.reason() == EndReason.REFUSED ->
+                    failure.setKind(Failure.Kind.REFUSED);
             case IOException _ -> failure;
             case Throwable _ when monitor.isCancelled() ->
                     failure.setMessage("The job's process was stopped; run the job again");

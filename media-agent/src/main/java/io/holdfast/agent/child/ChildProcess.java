@@ -137,6 +137,7 @@ final class ChildProcess implements AutoCloseable {
                             case NO_SUCH_PATH ->
                                     new PieceListingJob.NotFound(task.getListing().getPath());
                             case CORRUPT -> new StoreException.Corrupt(message);
+                            case REFUSED -> JobFailed.refusal(message);
                             case FAILED, UNRECOGNIZED -> new JobFailed(message);
                         });
     }

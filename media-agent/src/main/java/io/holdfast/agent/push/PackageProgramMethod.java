@@ -290,7 +290,7 @@ final class PackageProgramMethod implements StreamMethod {
                 Files.createDirectories(target);
             }
         } else if (!stored.overwrite() && !isEmptyFolder(target)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     target
                             + " is not empty; nothing was restored. Name another, or give --overwrite");
         }

@@ -5,6 +5,7 @@ import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.common.DurableFile;
+import io.holdfast.standard.EndReason;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -73,6 +74,7 @@ public final class JobStateStore {
                         List.of(),
                         Outcome.newBuilder()
                                 .setState(Outcome.State.FAILED)
+                                .setReason(EndReason.AGENT_STOPPED.word())
                                 .setMessage(
                                         "The agent restarted while job "
                                                 + job

@@ -5,6 +5,7 @@ import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.method.OmissionReportingRestore;
 import io.holdfast.agent.orders.ReadGrantCrypto;
+import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
@@ -24,6 +25,7 @@ import io.holdfast.agent.stream.StreamBackup;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.TempFileFolder;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -163,19 +165,25 @@ final class JobTaskFactory {
                     throw e;
                 }
                 log.warn("storage {} has failed a job: {}", storage, e.getMessage());
-                throw new IOException("Storage " + storage + " " + failure(e), e);
+                throw failure(storage, e);
             }
         };
     }
 
-    private static String failure(RemoteException e) {
+    private static JobFailed failure(Endpoint storage, RemoteException e) {
         if (e instanceof RemoteException.Unknown unknown && unknown.said().isPresent()) {
-            return "is running, but failed the job. "
-                    + unknown.said().get()
-                    + ". Fix that, then run the job again";
+            return new JobFailed(
+                    "Storage "
+                            + storage
+                            + " is running, but failed the job. "
+                            + unknown.said().get()
+                            + ". Fix that, then run the job again");
         }
-        return "does not answer. Data already stored is kept. Start it, or fix"
-                + " the connection, then run the job again; only missing data is sent";
+        return new JobFailed(
+                EndReason.STORAGE_UNREACHABLE,
+                "Storage "
+                        + storage
+                        + " does not answer. Data already stored is kept. Start it, or fix the connection, then run the job again; only missing data is sent");
     }
 
     /** The methods that serve an input now, each with its version. */

@@ -57,6 +57,7 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -372,12 +373,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     private static Outcome.Builder outcomeOf(AgentJob job, Throwable thrown) {
         Outcome.Builder outcome = Outcome.newBuilder();
-        outcome.setMessage(ErrorText.of(thrown));
+        outcome.setMessage(ErrorText.of(thrown)).setReason(EndReason.OTHER.word());
         if (job.isCheckpointing()) {
             return checkpointed();
         }
         if (job.isStopping()) {
             return outcome.setState(Outcome.State.FAILED)
+                    .setReason(EndReason.AGENT_STOPPED.word())
                     .setMessage("The agent was stopped while the job was running; run it again");
         }
         if (job.monitor().isCancelled()) {
@@ -389,7 +391,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                             && refused.code() != ErrorDetail.Code.CORRUPT
                             && refused.code() != ErrorDetail.Code.NOT_FOUND ->
                     outcome.setState(Outcome.State.REFUSED);
-            case JobFailed failed -> outcome.setState(Outcome.State.FAILED);
+            case JobFailed failed ->
+                    outcome.setState(Outcome.State.FAILED).setReason(failed.reason().word());
             case IOException failed -> outcome.setState(Outcome.State.FAILED);
             default -> {
                 log.error("job {} failed", job.id(), thrown);

@@ -164,11 +164,11 @@ final class OwnerRestoreFolders {
         Path target = Path.of(output.location());
         Path above = Objects.requireNonNullElse(target.getParent(), target);
         if (!Files.isDirectory(above)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "The folder for copies, " + above + ", does not exist; nothing was restored");
         }
         if (!Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "A copy needs a new folder, and "
                             + target
                             + " already exists; nothing was restored");

@@ -2,6 +2,7 @@ package io.holdfast.replication.state;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.JobKind;
@@ -23,7 +24,7 @@ import java.util.UUID;
  * @param row the catalog row of the piece it made, so that it can be applied again
  * @param pieceHeader id of the committed PIECE frame
  * @param totals what it moved
- * @param message for anything but COMPLETE: what happened, to which thing, what next
+ * @param storedMessage the {@link #message} and the {@link #reason}, as an {@link EndMessage}
  * @param stored where the piece was committed
  * @param protectedMicros leader's time when it became DR_PROTECTED; 0 while it is not
  * @param recovered whether it came from a returned site after a forced failover
@@ -44,7 +45,7 @@ public record JobRecord(
         Optional<CatalogRecord> row,
         Optional<ChunkId> pieceHeader,
         JobTotals totals,
-        String message,
+        String storedMessage,
         Optional<StorePosition> stored,
         long protectedMicros,
         boolean recovered,
@@ -68,6 +69,16 @@ public record JobRecord(
 
     /** The level of a backup job that imports what another program made. */
     public static final String IMPORT = JobKind.IMPORT_LEVEL;
+
+    /** For anything but COMPLETE: what happened, to which thing, what next. */
+    public String message() {
+        return EndMessage.text(storedMessage);
+    }
+
+    /** Why the job has failed or was cancelled. */
+    public EndReason reason() {
+        return EndMessage.reason(storedMessage);
+    }
 
     /** What the job does. */
     public JobKind jobKind() {
@@ -213,7 +224,7 @@ public record JobRecord(
                 row,
                 pieceHeader,
                 totals,
-                message,
+                storedMessage,
                 stored,
                 protectedAt,
                 hasRecovered,

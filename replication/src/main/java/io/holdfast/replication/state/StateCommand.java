@@ -74,6 +74,11 @@ public sealed interface StateCommand {
                 throw new FormatException("job's end", state.name(), 0, "any state but OPEN");
             }
         }
+
+        /** The same end with another state and message. */
+        public JobEnded with(JobState otherState, String otherMessage) {
+            return new JobEnded(job, otherState, row, pieceHeader, totals, otherMessage, stored);
+        }
     }
 
     /** The other site has chunks, manifest, rows and keys of a completed job. */

@@ -430,7 +430,7 @@ final class StateValueCodec {
                         .setState(j.state().name())
                         .setEndedMicros(j.endedMicros())
                         .setTotals(totals(j.totals()))
-                        .setMessage(j.message())
+                        .setMessage(j.storedMessage())
                         .setProtectedMicros(j.protectedMicros())
                         .setRecovered(j.recovered())
                         .setExpiredMicros(j.expiredMicros())

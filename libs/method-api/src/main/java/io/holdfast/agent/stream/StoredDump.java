@@ -136,7 +136,7 @@ public final class StoredDump {
                 StoredDump dump =
                         at(piece, order.getFrom(), monitor, restore.job(), order)
                                 .orElseThrow(() ->
-                                        new JobFailed(
+                                        JobFailed.refusal(
                                                 "This backup has no dump at '"
                                                         + order.getFrom()
                                                         + "'; nothing was restored. Choose another one"));
@@ -146,7 +146,7 @@ public final class StoredDump {
                     done = loading.from(dump);
                 } catch (JobFailed e) {
                     throw doubt.filter(_ -> dump.wantsTrust)
-                            .map(why -> new JobFailed(e.getMessage() + ". " + why))
+                            .map(why -> new JobFailed(e.reason(), e.getMessage() + ". " + why))
                             .orElse(e);
                 }
                 doubt.filter(_ -> !order.hasGrant()).ifPresent(monitor::warn);
@@ -237,8 +237,7 @@ public final class StoredDump {
 
     /** A refusal that would not be if somebody vouched for the dump. Only to such a one the job adds how. */
     JobFailed forLackOfTrust(String message) {
-        wantsTrust = true;
-        return new JobFailed(message);
+        wantsTrust = true; return JobFailed.refusal(message);
     }
 
     /** Whether nothing may be changed. */

@@ -59,7 +59,7 @@ final class MariaDbRestore {
         }
         StoredDump base = PitrLogs.base(dump, until);
         if (!base.names().contains(MariaDbMethod.DUMP) && base.note(PitrLogs.TAKEN).isPresent()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "This backup has only logs; nothing was restored. Name a time with --until, or an earlier backup");
         }
         String collation = RestoreUndoLog.word(base, "collation");

@@ -137,19 +137,19 @@ final class PgBaseRestore {
             existing = Objects.requireNonNull(existing.getParent());
         }
         if (!Files.isDirectory(existing)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     existing + " is not a folder; nothing was restored. Name a new one");
         }
         try (Stream<Path> entries = existing.equals(path) ? Files.list(path) : Stream.empty()) {
             if (entries.findAny().isPresent()) {
-                throw new JobFailed(
+                throw JobFailed.refusal(
                         path
                                 + " is not empty, and a data folder is never overwritten; nothing was restored. Name a new one");
             }
         }
         for (Path above = existing.toRealPath(); above != null; above = above.getParent()) {
             if (Files.exists(above.resolve("postmaster.pid"))) {
-                throw new JobFailed(
+                throw JobFailed.refusal(
                         "%s is within the data folder %s, which is in use; nothing was restored. Name a folder outside it"
                                 .formatted(path, above));
             }
@@ -157,7 +157,7 @@ final class PgBaseRestore {
         String test = existing.equals(path) ? "-O" : "-w";
         String user = folder.run("sh", "-c", "test \"$@\" || id -un", "sh", test, existing);
         if (!user.isEmpty()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "User %1$s can neither create %2$s nor owns it; nothing was restored. Create it: install -d -o %1$s %2$s"
                             .formatted(user, path));
         }

@@ -89,7 +89,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     /** Refuses, before anything is loaded, what would fail or do harm when the restored database takes this name. */
     void requireRestorable(JobMonitor monitor, boolean createsRoles) throws IOException {
         if (postgres.isStandby(monitor)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "Nothing was restored: this server is a standby. Restore on its primary, or promote it first");
         }
         List<String> rights =
@@ -105,7 +105,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
         subscriptions(monitor)
                 .forEach(subscription -> attached.add("DROP SUBSCRIPTION " + subscription));
         if (!attached.isEmpty()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "Nothing was restored: database %s has subscriptions, logical replication slots or prepared transactions, which would stay with the replaced one. Restore under another name with --target, or first run in it: %s"
                             .formatted(name, String.join("; ", attached)));
         }

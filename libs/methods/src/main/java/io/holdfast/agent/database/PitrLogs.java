@@ -105,13 +105,13 @@ final class PitrLogs {
         StoredDump before =
                 (ofShipped.isPresent() ? ofShipped : stored.folder(BEFORE))
                         .orElseThrow(() ->
-                                new JobFailed(
+                                JobFailed.refusal(
                                         "This backup has no logs; nothing was restored. It is the first one, or"
                                                 + " its job's log says why. Omit --until, and choose a backup with --at"));
         Instant first = taken(before);
         Instant last = taken(stored);
         if (until.get().isBefore(first) || until.get().isAfter(last)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "This backup covers the time from %s to %s, and not %s; nothing was restored. Name the id of %s backup"
                             .formatted(
                                     first,

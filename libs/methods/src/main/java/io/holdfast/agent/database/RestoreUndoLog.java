@@ -41,7 +41,7 @@ final class RestoreUndoLog implements AutoCloseable {
      */
     static void requireFree(StoredDump dump, boolean exists, String what) throws JobFailed {
         if (exists && !dump.overwrite()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     what
                             + " exists; nothing was restored. Name another one with --target, or replace it with --overwrite");
         }

@@ -42,7 +42,7 @@ final class SharedServerGuard {
                         .sorted()
                         .toList();
         if (!others.isEmpty()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     ("Nothing was restored: this server has other databases (%s). If the dump is malicious, it can read"
                                     + " and change them. Load it into a server of its own, or take that risk: add ',shared' to the target")
                             .formatted(NameListFormat.some(others)));

@@ -78,7 +78,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         Path file = file(output);
         return stored -> {
             if (!Files.isDirectory(file.resolveSibling(""))) {
-                throw new JobFailed(
+                throw JobFailed.refusal(
                         "There is no folder "
                                 + file.getParent()
                                 + "; nothing was restored. Create it first");

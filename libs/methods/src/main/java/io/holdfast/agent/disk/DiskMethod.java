@@ -132,7 +132,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         Optional<String> disk =
                 chosen.or(() -> disks.stream().findFirst().filter(_ -> disks.size() == 1));
         if (disk.filter(disks::contains).isEmpty()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "This backup has the disks %s; nothing was restored. Choose one by adding ?disk:NAME to the target"
                             .formatted(disks));
         }
@@ -146,14 +146,14 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         boolean isDevice = exists && BlockFile.isDevice(path);
         boolean isRaw = image.format().equals(QemuImage.RAW);
         if (!isRaw && (isDevice || stored.note(CONTAINS).isPresent())) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     (isDevice ? path + " is a device" : "This backup has the bytes of a qcow2 file")
                             + "; nothing was restored. Add ?format:raw to the target");
         }
         if (!exists) {
             requireNewFile(path);
         } else if (!stored.overwrite()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     image.path()
                             + " exists; nothing was restored. Name a new file with --target, or replace its contents with --overwrite");
         }
@@ -188,7 +188,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     /** Refuses a missing path that is meant as a device, or whose folder is missing too. */
     private static void requireNewFile(Path path) throws IOException {
         if (Files.isSymbolicLink(path)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     path
                             + " is a broken symbolic link; nothing was restored. Create what it leads to, or remove it");
         }
@@ -204,7 +204,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                         && Files.getAttribute(nearest, "unix:dev")
                                 .equals(Files.getAttribute(devices, "unix:dev"));
         if (isDevice || !nearest.equals(folder)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "There is no %s; nothing was restored. Create it first"
                             .formatted(isDevice ? "device " + path : "folder " + folder));
         }

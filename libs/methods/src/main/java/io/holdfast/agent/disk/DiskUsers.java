@@ -68,7 +68,8 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
     }
 
     private JobFailed refused(String state, String nextStep) {
-        return new JobFailed("%s is %s; nothing was restored. %s".formatted(path, state, nextStep));
+        return JobFailed.refusal(
+                "%s is %s; nothing was restored. %s".formatted(path, state, nextStep));
     }
 
     /** Locks do not show every guest: a saved one has none, and libvirt gives a running one device nodes of its own. */

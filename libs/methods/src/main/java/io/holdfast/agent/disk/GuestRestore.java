@@ -48,7 +48,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         Optional<String> existing = host.guest(name);
         List<String> oldImages = existing.isEmpty() ? List.of() : replaceable(existing.get());
         if (!Files.isDirectory(folder)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "There is no folder %s for the disks; nothing was restored. Create it, or add ?folder:/PATH to the target"
                             .formatted(folder));
         }
@@ -180,14 +180,14 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     /** @return the files of the existing guest's disks */
     private List<String> replaceable(String uuid) throws IOException {
         if (!stored.overwrite()) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "Guest "
                             + name
                             + " exists; nothing was restored. Name another one with --target, or replace it with --overwrite");
         }
         GuestDefinition old = new GuestDefinition(host.virsh("dumpxml", uuid));
         if (isInUse(uuid)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "Guest "
                             + name
                             + " is running or saved; nothing was restored. Shut it down first");

@@ -25,7 +25,7 @@ record ImageRestorer(StoredDump stored, String stream) {
     static void requireSpace(StoredDump stored, List<String> streams, Path folder)
             throws IOException {
         if (!Files.isWritable(folder)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "The agent cannot write to "
                             + folder
                             + "; nothing was restored. Name another folder");
@@ -46,12 +46,12 @@ record ImageRestorer(StoredDump stored, String stream) {
     /** The restore to a device has no undo, so all that can be checked is checked first. */
     void requireFits(Path device) throws IOException {
         if (DiskUsers.isReadOnly(device)) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     device + " is read-only for the agent; nothing was restored. Make it writable");
         }
         try (BlockFile target = BlockFile.read(device)) {
             if (target.size() < stored.imageBytes(stream)) {
-                throw new JobFailed(
+                throw JobFailed.refusal(
                         "%s has %d bytes, and the disk %d; nothing was restored. Name a larger device, or a file"
                                 .formatted(device, target.size(), stored.imageBytes(stream)));
             }

@@ -61,7 +61,7 @@ final class EmptyTargetCheck {
                 && TargetSymlinkTrace.direct(RestoreFolderManager.utf8(above))
                         .equals(TargetSymlinkTrace.direct(spec.target()))
                 && !Posix.isEmpty(target, spec.target())) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     "%s is a folder in this backup, and all that is in it would be put into %s; nothing was restored. Name %s as the target, or an empty folder"
                             .formatted(path, above, path));
         }
@@ -85,7 +85,7 @@ final class EmptyTargetCheck {
     }
 
     private static JobFailed refused(RestoreJob.Spec spec, String why) {
-        return new JobFailed(
+        return JobFailed.refusal(
                 "Target "
                         + PathBytes.text(spec.target())
                         + " "

@@ -22,7 +22,7 @@ public final class FreeSpaceCheck {
             String shortage =
                     "%s has %d bytes free, and the data takes %d".formatted(folder, free, bytes);
             if (FIXED_SIZE.contains(Files.getFileStore(folder).type())) {
-                throw new JobFailed(
+                throw JobFailed.refusal(
                         shortage + "; nothing was restored. Free up space, or name another folder");
             }
             monitor.warn(shortage + ". It fits only if that file system compresses or grows");

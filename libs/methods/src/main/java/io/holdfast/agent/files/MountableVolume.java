@@ -136,7 +136,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
 
         void mount(boolean writes) throws IOException {
             if (writes && !volume.options().contains("rw")) {
-                throw new JobFailed(
+                throw JobFailed.refusal(
                         "This client may only read volume %s; nothing was restored. To let it write, add the option rw in %s"
                                 .formatted(volume.name(), volume.home().resolve("volumes")));
             }

@@ -62,7 +62,7 @@ final class RestoreFolderManager extends FolderHandles {
                 boolean guarded = walk.isGuardedTo(stat) && !wasInVolume;
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
                     if (!guarded || !SymlinkPolicy.isOurs(stat) || walk.isEndless()) {
-                        throw new JobFailed(
+                        throw JobFailed.refusal(
                                 "Target "
                                         + PathBytes.text(path)
                                         + " leads through the symlink "

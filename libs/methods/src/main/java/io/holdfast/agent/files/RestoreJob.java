@@ -216,7 +216,7 @@ public final class RestoreJob {
                                     + " restored. Run the agent as a user with write access";
                     default -> " cannot be used: " + e.getMessage() + "; nothing was restored";
                 };
-        return new JobFailed("Target " + PathBytes.text(spec.target()) + why);
+        return JobFailed.refusal("Target " + PathBytes.text(spec.target()) + why);
     }
 
     /** The name that a piece of a single file gets below the target: its own. */

@@ -94,7 +94,8 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
                 return List.of();
             }
             if (!path.startsWith(spec.from() + "/")) {
-                throw new JobFailed(path + " is not in " + spec.from() + "; nothing was restored");
+                throw JobFailed.refusal(
+                        path + " is not in " + spec.from() + "; nothing was restored");
             }
             below.add(path.substring(spec.from().length() + 1));
         }
@@ -104,7 +105,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
     private static JobFailed notThere(CatalogRecord piece, String path) {
         String source = piece.root();
         String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
-        return new JobFailed(
+        return JobFailed.refusal(
                 path
                         + " is not in the backup; nothing was restored. List it with: holdfast ls "
                         + piece.piece()

@@ -27,7 +27,7 @@ final class TargetSymlinkTrace {
             // What is missing is made later, and what else is wrong told then.
         }
         if (route.linked) {
-            throw new JobFailed(
+            throw JobFailed.refusal(
                     route.detour()
                             + "; nothing was restored. The backup is from another machine or a revoked client,"
                             + " which may have planted that link. If this place is intended, name it as the target");

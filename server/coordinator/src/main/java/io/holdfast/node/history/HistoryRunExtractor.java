@@ -11,6 +11,7 @@ import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
@@ -20,13 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Extracts the history's runs from the cluster state. Pure. */
 final class HistoryRunExtractor {
-    /** How nodes and agents, also older ones, word a refusal. A job has no state of its own for it. */
-    private static final Pattern REFUSAL = Pattern.compile("^Refused\\b|[Nn]othing was restored");
 
     private HistoryRunExtractor() {}
 
@@ -35,7 +33,8 @@ final class HistoryRunExtractor {
         if (!job.isLiveBackup()) {
             boolean ended =
                     job.state().isComplete()
-                            || (job.state() == JobState.FAILED && !wasRefused(job));
+                            || (job.state() == JobState.FAILED
+                                    && job.reason() != EndReason.REFUSED);
             return job.isRestore() && ended && !JobPlanner.isDryRun(job.job())
                     ? Optional.of(
                             job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
@@ -49,10 +48,6 @@ final class HistoryRunExtractor {
             case COMPLETE_WITH_WARNINGS ->
                     Optional.of(made(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
         };
-    }
-
-    private static boolean wasRefused(JobRecord restore) {
-        return REFUSAL.matcher(restore.message()).find();
     }
 
     private static Outcome made(JobRecord job, Outcome atOne, Outcome atBoth) {

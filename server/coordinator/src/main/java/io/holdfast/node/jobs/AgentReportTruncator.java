@@ -35,7 +35,7 @@ public final class AgentReportTruncator {
     private static final int MAX_MOUNTED = 200;
 
     /** Before what stands among the server's own words, and may come with a command to run. */
-    static final String SAYS = "Its agent says: ";
+    private static final String SAYS = "Its agent says: ";
 
     private AgentReportTruncator() {}
 
@@ -128,6 +128,7 @@ public final class AgentReportTruncator {
                                 .map(LogSanitizer::of)
                                 .toList());
         return brief.setMessage(message.isEmpty() ? "" : speaker + message)
+                .setReason(line(outcome.getReason()))
                 .setTotals(brief(outcome.getTotals()))
                 .setSourceBytes(count(outcome.getSourceBytes()))
                 .setFilesTotal(count(outcome.getFilesTotal()))

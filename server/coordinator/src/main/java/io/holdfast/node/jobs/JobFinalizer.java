@@ -15,13 +15,16 @@ import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.EndMessage;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LegacyReasons;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.StorePosition;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
@@ -41,6 +44,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,7 +118,8 @@ final class JobFinalizer {
                             state == JobState.CHECKPOINTED
                                     ? JobDrainPlanner.message(job, log.state().draining())
                                     : state.isComplete() ? outcome.getMessage() : why(job, outcome),
-                            Optional.empty()));
+                            Optional.empty()),
+                    reasonOf(outcome));
         } else {
             StoredPiece piece;
             try {
@@ -166,9 +171,16 @@ final class JobFinalizer {
                                     .map(note -> noted(judged, note))
                                     .orElse(judged)
                                     .getMessage(),
-                            Optional.of(new StorePosition(piece.store(), piece.position()))));
+                            Optional.of(new StorePosition(piece.store(), piece.position()))),
+                    EndReason.OTHER);
         }
         acknowledge(job);
+    }
+
+    private static EndReason reasonOf(Outcome outcome) {
+        return outcome.getReason().isEmpty()
+                ? LegacyReasons.of(outcome.getMessage())
+                : EndReason.ofWord(outcome.getReason());
     }
 
     private static boolean isComplete(Outcome outcome) {
@@ -448,12 +460,32 @@ final class JobFinalizer {
 
     /** Ends a job as FAILED. */
     void refuse(JobRecord job, String message) throws InterruptedException {
+        refuse(job, EndReason.OTHER, message);
+    }
+
+    void refuse(JobRecord job, EndReason reason, String message) throws InterruptedException {
         journal.error(job.id(), message);
-        commitEnd(job, JobState.FAILED, message);
+        commitEnd(job, JobState.FAILED, reason, message);
+    }
+
+    /** Ends a job whose agent has been silent for too long. */
+    void endUnanswered(JobRecord job, long silentNanos, String why) throws InterruptedException {
+        StateQueries lookup = StateQueries.in(log.state());
+        refuse(
+                job,
+                EndReason.AGENT_UNREACHABLE,
+                "The agent did not answer for "
+                        + TimeUnit.NANOSECONDS.toSeconds(silentNanos)
+                        + " s at "
+                        + JobPlanner.agentOf(lookup, job)
+                        + ": "
+                        + lookup.readable(why)
+                        + ". Start the agent, then run the job again");
     }
 
     /** An end without a piece. */
-    void commitEnd(JobRecord job, JobState state, String message) throws InterruptedException {
+    void commitEnd(JobRecord job, JobState state, EndReason reason, String message)
+            throws InterruptedException {
         commit(
                 new StateCommand.JobEnded(
                         job.id(),
@@ -462,10 +494,11 @@ final class JobFinalizer {
                         Optional.empty(),
                         JobTotals.NONE,
                         message,
-                        Optional.empty()));
+                        Optional.empty()),
+                reason);
     }
 
-    private void commit(StateCommand.JobEnded ended) throws InterruptedException {
+    private void commit(StateCommand.JobEnded ended, EndReason reason) throws InterruptedException {
         UUID operation =
                 UUID.nameUUIDFromBytes(
                         ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
@@ -475,38 +508,34 @@ final class JobFinalizer {
                         .filter(job -> job.state() == JobState.OPEN)
                         .flatMap(this::endTicket);
         log.submitWhileLeading(
-                kept(interrupted(sent.map(bytes -> counted(ended, bytes)).orElse(ended))),
+                withReason(kept(sent.map(bytes -> counted(ended, bytes)).orElse(ended)), reason),
                 operation);
     }
 
     /** A roaming client that goes away has not failed. A job of logs has no successor: the next one starts by itself. */
-    private StateCommand.JobEnded interrupted(StateCommand.JobEnded ended) {
+    private StateCommand.JobEnded withReason(StateCommand.JobEnded ended, EndReason reason) {
         Optional<JobRecord> job = log.state().job(ended.job());
-        String message;
         if (ended.state() == JobState.CHECKPOINTED && job.filter(JobRecord::isLog).isPresent()) {
-            message = "Stopped for a switchover";
-        } else if (ended.state() == JobState.FAILED
-                && RoamingBackups.wentAway(ended.message())
+            return ended.with(
+                    JobState.CANCELLED, EndMessage.stored("Stopped for a switchover", reason));
+        }
+        if (ended.state() == JobState.FAILED
+                && reason.isDisconnection()
                 && job.filter(JobRecord::isLiveBackup)
                         .flatMap(j -> StateQueries.in(log.state()).client(j.client()))
                         .filter(client -> client.view().roaming())
                         .isPresent()) {
-            message =
-                    RoamingBackups.INTERRUPTED
-                            + ": the client is away, and is backed up when it is connected again. ("
-                            + ended.message().replaceFirst("[.;] (Start|Check|Data|run) .*", "")
-                            + ")";
-        } else {
-            return ended;
+            return ended.with(
+                    JobState.CANCELLED,
+                    EndMessage.stored(
+                            "Interrupted: the client is away ("
+                                    + reason.word().replace('-', ' ')
+                                    + "), and is backed up when it is connected again",
+                            EndReason.INTERRUPTED));
         }
-        return new StateCommand.JobEnded(
-                ended.job(),
-                JobState.CANCELLED,
-                ended.row(),
-                ended.pieceHeader(),
-                ended.totals(),
-                message,
-                ended.stored());
+        return ended.state() == JobState.FAILED || ended.state() == JobState.CANCELLED
+                ? ended.with(ended.state(), EndMessage.stored(ended.message(), reason))
+                : ended;
     }
 
     /**
@@ -574,14 +603,7 @@ final class JobFinalizer {
             return ended;
         }
         journal.error(ended.job(), AgentReportQuota.CUT + ": " + ended.message());
-        return new StateCommand.JobEnded(
-                ended.job(),
-                ended.state(),
-                ended.row(),
-                ended.pieceHeader(),
-                ended.totals(),
-                AgentReportTruncator.line(ended.message()),
-                ended.stored());
+        return ended.with(ended.state(), AgentReportTruncator.line(ended.message()));
     }
 
     private void acknowledge(JobRecord job) {

@@ -17,6 +17,7 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
 import io.holdfast.transport.wire.RemoteException;
@@ -29,7 +30,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -306,6 +306,7 @@ public final class JobRunner implements AutoCloseable {
             ends.commitEnd(
                     job,
                     verdict.state(),
+                    EndReason.AGENT_UNREACHABLE,
                     message.isEmpty() ? verdict.why() : message + ". " + verdict.why());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -441,7 +442,10 @@ public final class JobRunner implements AutoCloseable {
                 }
                 return;
             } catch (ApiException e) {
-                ends.refuse(record.get(), e.getMessage() + ". " + e.next());
+                ends.refuse(
+                        record.get(),
+                        e.kind() == ApiException.Kind.USAGE ? EndReason.REFUSED : EndReason.OTHER,
+                        e.getMessage() + ". " + e.next());
                 return;
             } catch (RemoteException.Refused e) {
                 if (e.stale()) {
@@ -471,16 +475,8 @@ public final class JobRunner implements AutoCloseable {
                                         ? NEW_AGENT_LOST_AFTER
                                         : agentLostAfter.get())
                                 .toNanos()) {
-                    ends.refuse(
-                            record.get(),
-                            "The agent did not answer for "
-                                    + TimeUnit.NANOSECONDS.toSeconds(silent)
-                                    + " s at "
-                                    + JobPlanner.agentOf(StateQueries.in(log.state()), record.get())
-                                    + ": "
-                                    + StateQueries.in(log.state())
-                                            .readable(notConnected.orElse("" + e.getMessage()))
-                                    + ". Start the agent, then run the job again");
+                    ends.endUnanswered(
+                            record.get(), silent, notConnected.orElse("" + e.getMessage()));
                     return;
                 }
                 if (follower.hasBegun) {

@@ -5,32 +5,20 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.ScheduleResource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Decides when a connected roaming client is backed up: after a start of its schedule, and after an interruption. Pure. */
 final class RoamingBackups {
-    /** Begins the message of a backup that is to be repeated, also after a change of epoch. */
-    static final String INTERRUPTED = "Interrupted";
-
-    /** How nodes and agents word a failure that a sleep, a shutdown or a lost network causes. */
-    private static final Pattern GONE =
-            Pattern.compile(
-                    "The agent (did not answer|has not reported|was stopped|restarted)|Storage \\S+ does not answer");
 
     /** Doubles with each interruption within a day, so that a client with a bad link cannot flood the cluster state with jobs. */
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
 
     private RoamingBackups() {}
-
-    /** Whether a roaming client's backup has failed only because the client went away. */
-    static boolean wentAway(String message) {
-        return GONE.matcher(message.replace(AgentReportTruncator.SAYS, "")).lookingAt();
-    }
 
     static Optional<DueBackup> due(
             StateQueries lookup, BackupStartTimes turns, Client client, Instant now) {
@@ -74,6 +62,6 @@ final class RoamingBackups {
     }
 
     private static boolean isInterrupted(JobRecord job) {
-        return job.state() == JobState.CANCELLED && job.message().startsWith(INTERRUPTED);
+        return job.state() == JobState.CANCELLED && job.reason() == EndReason.INTERRUPTED;
     }
 }

@@ -369,7 +369,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 } catch (IOException | StaleEpochException | RuntimeException e) {
                     LOG.error("Effect {} failed", effect, e);
                     problem = effect.getClass().getSimpleName() + ": " + e.getMessage();
-                    operations.failed(command, effect, e);
+                    if (!(effect instanceof SiteEffect.CommitReplication)) {
+                        operations.failed(command, effect.toString(), e);
+                    }
                 }
             }
             operations.advanced(command, before, state, event);
@@ -458,7 +460,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             case SiteEffect.TakeBack(Epoch epoch, Epoch parent, String coordinator) ->
                     takeBack(epoch, parent, coordinator);
             case SiteEffect.BeginReconcile(Epoch epoch) ->
-                    aside("reconcile", () -> reconcile(epoch));
+                    background("reconcile", () -> reconcile(epoch));
             case SiteEffect.JoinLineage(Epoch epoch, Epoch lineage) -> {
                 log.use(lineageOf(lineage));
                 LOG.info("Waits to be adopted in epoch {}, lineage of {}", epoch, lineage);
@@ -467,6 +469,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                     replications.execute(
                             work(
                                     "replication state",
+                                    OnFailure.LOG,
                                     () -> {
                                         services.commitReplication(replication);
                                         post(new SiteEvent.ReplicationCommitted(replication));
@@ -476,7 +479,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 // The state itself says so: SiteState.mayAckUnprotected.
             }
             case SiteEffect.CaptureBarrier() ->
-                    aside(
+                    background(
                             "catch-up",
                             () -> {
                                 if (services.awaitCaughtUp()) {
@@ -519,12 +522,23 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** Runs work that waits for others; its failure is told to whoever waits for the attempt. */
     private void aside(String what, Work work) {
-        threads.start("site-" + what, work(what, work, () -> true));
+        threads.start("site-" + what, work(what, OnFailure.FAIL_SWITCH, work, () -> true));
+    }
+
+    /** Runs work that no failover or switchover depends on. */
+    private void background(String what, Work work) {
+        threads.start("site-" + what, work(what, OnFailure.LOG, work, () -> true));
+    }
+
+    private enum OnFailure {
+        LOG,
+        FAIL_SWITCH
     }
 
     /** Work of the attempt at an epoch: once that was given up or taken back, nobody asks for it. */
     private void attempt(String what, Epoch epoch, Work work) {
-        threads.start("site-" + what, work(what, work, () -> attempts(epoch)));
+        threads.start(
+                "site-" + what, work(what, OnFailure.FAIL_SWITCH, work, () -> attempts(epoch)));
     }
 
     private interface Step {
@@ -552,7 +566,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return state.attempt().filter(a -> a.epoch().equals(epoch)).isPresent();
     }
 
-    private Runnable work(String what, Work work, BooleanSupplier wanted) {
+    private Runnable work(String what, OnFailure onFailure, Work work, BooleanSupplier wanted) {
         return () -> {
             try {
                 work.run();
@@ -565,7 +579,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 }
                 LOG.error("Site {}: {} failed", config.site().word(), what, e);
                 problem = what + ": " + e.getMessage();
-                operations.failed(operations.current(), what, e);
+                if (onFailure == OnFailure.FAIL_SWITCH) {
+                    operations.failed(operations.current(), what, e);
+                }
             }
         };
     }
@@ -588,7 +604,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private void askPromises(Set<String> members, Epoch epoch) {
         for (String member : members) {
             if (!member.equals(config.self())) {
-                aside("promise of " + member, () -> askPromise(member, epoch));
+                background("promise of " + member, () -> askPromise(member, epoch));
             }
         }
     }

@@ -2,7 +2,6 @@ package io.holdfast.node.site;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.modeswitch.EpochChangeKind;
-import io.holdfast.modeswitch.SiteEffect;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
@@ -335,14 +334,8 @@ public final class SiteSwitchService {
         }
     }
 
-    void failed(@Nullable RunningSiteSwitch now, Object what, Throwable why) {
-        boolean own =
-                !(what instanceof SiteEffect.CommitReplication)
-                        && !what.toString().startsWith("promise of ")
-                        && !what.equals("replication state")
-                        && !what.equals("catch-up")
-                        && !what.equals("reconcile");
-        if (now != null && !now.done.isDone() && own) {
+    void failed(@Nullable RunningSiteSwitch now, String what, Throwable why) {
+        if (now != null && !now.done.isDone()) {
             fail(now, new IllegalStateException(what + ": " + why.getMessage(), why));
         }
     }

@@ -13,6 +13,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LegacyReasons;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -183,9 +184,12 @@ class FleetSchedulerTest {
         }
 
         assertThat(begun).hasSizeBetween(8, 10);
-        assertThat(RoamingBackups.wentAway("Its agent says: Storage a:1 does not answer. Data"))
+        assertThat(
+                        LegacyReasons.of("Its agent says: Storage a:1 does not answer. Data")
+                                .isDisconnection())
                 .isTrue();
-        assertThat(RoamingBackups.wentAway("Its agent says: There is no /home/ada")).isFalse();
+        assertThat(LegacyReasons.of("Its agent says: There is no /home/ada").isDisconnection())
+                .isFalse();
     }
 
     @Test

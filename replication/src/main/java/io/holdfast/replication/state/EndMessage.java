@@ -1,0 +1,29 @@
+package io.holdfast.replication.state;
+
+import io.holdfast.standard.EndReason;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The stored form of a job's message and {@link EndReason}: {@code TEXT [reason: WORD]}. They share one field, because an older node would
+ * drop a new one, and equal states must have equal bytes.
+ */
+public final class EndMessage {
+    private static final Pattern SUFFIX = Pattern.compile(" \\[reason: ([a-z-]+)]\\z");
+
+    private EndMessage() {}
+
+    /** Joins a message and its reason. */
+    public static String stored(String text, EndReason reason) {
+        return text + " [reason: " + reason.word() + "]";
+    }
+
+    static String text(String stored) {
+        return stored.endsWith("]") ? SUFFIX.matcher(stored).replaceFirst("") : stored;
+    }
+
+    static EndReason reason(String stored) {
+        Matcher suffix = SUFFIX.matcher(stored);
+        return suffix.find() ? EndReason.ofWord(suffix.group(1)) : LegacyReasons.of(stored);
+    }
+}
