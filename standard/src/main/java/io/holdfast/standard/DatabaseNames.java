@@ -19,39 +19,43 @@ public final class DatabaseNames {
 
     /** What to write instead of a name that the method refuses; empty for a good name, and for other methods. */
     public static Optional<String> correction(String method, String name) {
-        return switch (method) {
-            case "mariadb", "mysql" ->
+        return SourceKind.of(method).flatMap(kind -> correction(kind, name));
+    }
+
+    private static Optional<String> correction(SourceKind kind, String name) {
+        return switch (kind) {
+            case MARIADB, MYSQL ->
                     unless(
                             isMariaDb(name),
                             "Write "
-                                    + method
+                                    + kind.method()
                                     + "://NAME, of at most 64 characters, without slashes, quotes, emoji or a space at the end");
-            case "postgres" ->
+            case POSTGRES ->
                     unless(
                             name.matches("\\P{Cntrl}+")
                                     && name.getBytes(StandardCharsets.UTF_8).length <= 63,
                             "Write postgres://NAME, of at most 63 bytes");
-            case "sqlite" ->
+            case SQLITE ->
                     unless(
                             name.matches("(?:/[^/\\p{Cntrl}]++)++"),
                             "Write it with three slashes: sqlite:///var/lib/app/app.db");
-            case "disk" ->
+            case DISK ->
                     unless(
                             name.matches("(?:/[^/\\p{Cntrl}]++)++"),
                             "Write it with three slashes: disk:///dev/vg0/data");
-            case "libvirt" ->
+            case LIBVIRT ->
                     unless(
                             name.matches("[^-/'\\p{Cntrl}][^/'\\p{Cntrl}]{0,199}"),
                             "Write libvirt://NAME, with a name of this host's 'virsh list --all', without slashes or quotes");
-            case WalSource.METHOD -> Optional.of("Write pgbase://NAME, and add --ship-wal");
-            default -> Optional.empty();
+            case PGWAL -> Optional.of("Write pgbase://NAME, and add --ship-wal");
+            case FILES, SNAP, PGBASE, EXEC, RMAN -> Optional.empty();
         };
     }
 
     /** As {@link #correction(String, String)} for a client's source, where a {@code ?} in a name reads as a parameter. */
     public static Optional<String> correction(Source source) {
         boolean hasWord =
-                source.method().matches("mariadb|mysql|postgres|sqlite")
+                SourceKind.of(source.method()).filter(SourceKind::isDatabase).isPresent()
                         && source.params().stream()
                                 .anyMatch(Identifier.Param.Positional.class::isInstance);
         return correction(source.method(), source.what())

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A <em>named source</em>: something that a client backs up by a method, and that is no path of its own file system. It is
@@ -37,19 +38,7 @@ public record Source(String method, String what, List<Param> params) {
 
     /** The methods that an agent has without a package. */
     public static final List<String> BUILT_IN =
-            List.of(
-                    FILES,
-                    SNAP,
-                    "postgres",
-                    "pgbase",
-                    "pgwal",
-                    "mariadb",
-                    "mysql",
-                    "sqlite",
-                    "exec",
-                    "rman",
-                    "disk",
-                    "libvirt");
+            Stream.of(SourceKind.values()).map(SourceKind::method).toList();
 
     /** What a target says beside {@code trusted} to vouch for a dump whose client was revoked since. */
     public static final String THOUGH_REVOKED = "though-revoked";

@@ -12,6 +12,7 @@ import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -31,7 +32,10 @@ import java.util.stream.Stream;
  */
 public record DumpLoadCheck(Path home) {
     private static final List<String> METHODS =
-            List.of("postgres", "pgbase", "pgwal", "mariadb", "mysql", "sqlite", "libvirt");
+            Stream.of(SourceKind.values())
+                    .filter(SourceKind::hasLoadCheck)
+                    .map(SourceKind::method)
+                    .toList();
     private static final Duration WATCH = Duration.ofMillis(200);
     private static final int MOST_CHARS = 600;
 

@@ -14,11 +14,11 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
@@ -28,11 +28,8 @@ import org.jspecify.annotations.Nullable;
 /** Plans the parts of jobs that concern named {@link Source}s, such as databases. Has no method-specific logic except for files. Pure. */
 public final class NamedSourcePlanner {
 
-    /** Each reads what the other has dumped. */
-    private static final Set<String> MYSQL = Set.of("mariadb", "mysql");
-
     /** The method that also restores one disk of a guest. */
-    private static final String DISK = "disk";
+    private static final String DISK = SourceKind.DISK.method();
 
     private static final Pattern DEVICE_OR_IMAGE =
             Pattern.compile("/dev/(?!shm\\b).+|/.*\\.(?i:img|raw|qcow2?|iso|vmdk|vdi|vhdx?)");
@@ -185,13 +182,11 @@ public final class NamedSourcePlanner {
     }
 
     private static String restoredBy(String method) {
-        return method.equals(WalSource.METHOD) ? WalSource.BASE_METHOD : method;
+        return SourceKind.targetsOf(method).getFirst();
     }
 
     private static boolean readsDumpsOf(String method, String other) {
-        return method.equals(restoredBy(other))
-                || MYSQL.contains(method) && MYSQL.contains(other)
-                || method.equals(DISK) && other.equals("libvirt");
+        return SourceKind.targetsOf(other).contains(method);
     }
 
     static List<String> server(Identifier identifier) {
