@@ -6,10 +6,16 @@ package io.holdfast.node.api;
  * @param clients in its report, which lists at most {@value #MOST_CLIENTS}
  * @param backedUp of these, how many would be backed up there: they have an agent at that site, and it answered
  * @param restored of how many a sample was restored there without a problem
+ * @param survivors how many others have no stand-in, and an own agent that answered that site
  */
-public record RehearsalCoverage(int clients, int backedUp, int restored) {
+public record RehearsalCoverage(int clients, int backedUp, int restored, int survivors) {
     /** A report lists no more clients; critical ones come first. */
     public static final int MOST_CLIENTS = 200;
+
+    /** A coverage without survivors. */
+    public RehearsalCoverage(int clients, int backedUp, int restored) {
+        this(clients, backedUp, restored, 0);
+    }
 
     /** Counts in a report. */
     public static RehearsalCoverage of(RehearsalView report) {
@@ -27,6 +33,11 @@ public record RehearsalCoverage(int clients, int backedUp, int restored) {
                                                 && sample.problems().isEmpty())
                                 .map(RehearsalView.Sample::client)
                                 .distinct()
+                                .count(),
+                (int)
+                        report.clients().stream()
+                                .filter(client ->
+                                        client.fate().equals("SUSPENDED") && client.agentAnswers())
                                 .count());
     }
 
@@ -37,6 +48,11 @@ public record RehearsalCoverage(int clients, int backedUp, int restored) {
                 + (clients < MOST_CLIENTS ? "" : "the first ")
                 + Counts.of(clients, "client")
                 + " could be backed up there, "
+                + (survivors == 0
+                        ? ""
+                        : survivors
+                                + " more as long as "
+                                + (survivors == 1 ? "it survives, " : "they survive, "))
                 + restored
                 + (restored == 1 ? " was" : " were")
                 + " restored";
