@@ -18,8 +18,10 @@
     <div class="notice warn">@template.kit.i("warn")<div><b>Nothing was done.</b> The active site has changed since that form was shown.</div></div>
   @endif
   @if(model.moved().isPresent())
-    <div class="notice warn">@template.kit.i("warn")<div><b>The backups have moved, the files of your clients have not.</b>
-      The name of a client now means its machine at ${SiteStatusSummary.name(sites.active())}. If people have worked on the other one, <a href="/restore">restore</a> its last backup onto this one before the next backup.
+    <div class="notice ${model.movedWithStandIns() ? "warn" : ""}">@template.kit.i(model.movedWithStandIns() ? "warn" : "info")<div>
+      @if(model.movedWithStandIns())<b>The backups have moved, the files of your clients have not.</b>
+        The name of a client with a stand-in now means its machine at ${SiteStatusSummary.name(sites.active())}. If people have worked on the other one, <a href="/restore">restore</a> its last backup onto this one.
+      @else<b>The backups have moved.</b>@endif
       @if(!sites.here().equals(sites.active()))<p class="space">This console keeps working. The active site's console is at:</p>@template.dr.consoles(sites.active(), "/")@endif</div></div>
   @endif
   @if(model.isMoving() && !model.steps().isEmpty() || model.moved().isPresent())

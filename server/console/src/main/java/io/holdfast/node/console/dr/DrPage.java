@@ -36,7 +36,8 @@ public record DrPage(
         AnswerOrError<ReconcileView> report,
         Optional<BackgroundTask.Run<SwitchoverView>> move,
         List<ChecklistItem> steps,
-        Optional<BackgroundTask.Run<RehearsalView>> rehearsal) {
+        Optional<BackgroundTask.Run<RehearsalView>> rehearsal,
+        boolean movedWithStandIns) {
     /** The state in a sentence, and what follows from it. */
     public PageHeadline head() {
         String active = SiteStatusSummary.name(sites.active());

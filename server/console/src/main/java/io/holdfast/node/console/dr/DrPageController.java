@@ -1,6 +1,7 @@
 package io.holdfast.node.console.dr;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OutlookView;
@@ -68,7 +69,19 @@ class DrPageController {
                         report,
                         move,
                         FailoverChecklists.steps(move, SwitchoverView::steps, visit.api()),
-                        rehearsing));
+                        rehearsing,
+                        move.isPresent() && hasStandIns(visit)));
+    }
+
+    /** True also if unknown, as while no node leads. */
+    private static boolean hasStandIns(ConsoleRequest visit) {
+        try {
+            return visit.api().clients().stream()
+                    .map(ClientView::facts)
+                    .anyMatch(facts -> facts == null || facts.drAddress() != null);
+        } catch (ApiException e) {
+            return true;
+        }
     }
 
     static AnswerOrError<OutlookView> outlook(ConsoleRequest visit) {

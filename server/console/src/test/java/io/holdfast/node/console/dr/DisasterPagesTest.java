@@ -231,7 +231,8 @@ class DisasterPagesTest {
                 AnswerOrError.not(),
                 Optional.empty(),
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     private static SiteStatusSummary sites(
