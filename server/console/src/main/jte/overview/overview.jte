@@ -27,8 +27,9 @@
     <header><h2>Needs attention</h2><a href="/alerts">${PageFormat.count(model.status().needs().size())} open</a></header>
     @if(model.needs().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
     <ul class="steps asks">
-      @for(var need : model.needs())
-        <li><span class="warn">@template.kit.i("warn")</span><div><a href="${need.page()}">${need.text()}.</a></div><a class="btn" href="${need.page()}">${need.button()}</a></li>
+      @for(var problem : model.needs())
+        !{var need = problem.item();}
+        <li><span class="${problem.critical() ? "bad" : "warn"}">@template.kit.i("warn")</span><div><a href="${need.page()}">${need.text()}.</a>@if(problem.more() > 0) <a href="/alerts">And ${PageFormat.count(problem.more())} more of this kind.</a>@endif</div><a class="btn" href="${need.page()}">${need.button()}</a></li>
       @endfor
     </ul>
   </section>

@@ -4,6 +4,7 @@ import com.google.common.base.Suppliers;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.api.NeedSeverity;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeConfig;
@@ -146,7 +147,7 @@ public final class HealthCollector {
                                 a.count(),
                                 micros(a.last()),
                                 lookup.readable(a.message()))));
-        return HealthChecks.of(facts, now);
+        return HealthChecks.of(facts, now).stream().sorted(NeedSeverity.WORST_FIRST).toList();
     }
 
     /** As alarms name them. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.alerts;
 
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.NeedSeverity;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.standard.AlertResource.Severity;
 import java.util.Comparator;
@@ -15,41 +16,6 @@ record AlertLine(String kind, String subject, String what, String next) {
     static final String FAILOVER = "failover";
     static final String SWITCHOVER = "switchover";
     static final String CLIENT = "client ";
-
-    /** What can wait for the morning. A kind that nobody has judged cannot. */
-    static final Set<String> WARNINGS =
-            Set.of(
-                    "agent-silent",
-                    "alert-fails",
-                    "approval",
-                    "certificate",
-                    "clock",
-                    "console",
-                    "deletion-fails",
-                    "deletion-waits",
-                    "disk",
-                    "empty-backup",
-                    "flood",
-                    "future-backup",
-                    "group-incomplete",
-                    "incomplete-backup",
-                    "index",
-                    "no-answer",
-                    "not-certified",
-                    "not-pushed",
-                    "not-theirs",
-                    "orphaned",
-                    "owner-asks",
-                    "portal-ends",
-                    "returned",
-                    "row-set-aside",
-                    "rto",
-                    "site-leaves",
-                    "suspended",
-                    SWITCHOVER,
-                    "test",
-                    "test-due",
-                    "warned-backup");
 
     /** The worst first, and the cluster before its clients: no client pushes it out of a message. */
     static final Comparator<AlertLine> ORDER =
@@ -123,7 +89,7 @@ record AlertLine(String kind, String subject, String what, String next) {
     }
 
     Severity severity() {
-        return WARNINGS.contains(kind) ? Severity.WARNING : Severity.CRITICAL;
+        return NeedSeverity.isCritical(kind) ? Severity.CRITICAL : Severity.WARNING;
     }
 
     boolean isOwn() {

@@ -1,5 +1,6 @@
 package io.holdfast.node.alerts;
 
+import io.holdfast.node.api.NeedSeverity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -79,7 +80,7 @@ class MonitoringTest {
 
     @Test
     void prometheusAndThePageCallTheSameThingsAWarning() throws IOException {
-        Set<String> needs = new TreeSet<>(AlertLine.WARNINGS);
+        Set<String> needs = new TreeSet<>(NeedSeverity.WARNINGS);
         needs.removeAll(Set.of("test", "warned-backup", AlertLine.SWITCHOVER));
         assertThat(found("rules.yml", "kind[=!]~\"([^\"]+)"))
                 .hasSize(2)

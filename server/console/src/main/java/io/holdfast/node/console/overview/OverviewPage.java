@@ -3,6 +3,7 @@ package io.holdfast.node.console.overview;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.NeedSeverity;
 import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.RehearsalCoverage;
@@ -14,9 +15,11 @@ import io.holdfast.web.page.PageFormat;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The model of the console's first page. Pure.
@@ -262,8 +265,31 @@ public record OverviewPage(
     }
 
     /** The most urgent ones. */
-    public List<ActionItem> needs() {
-        return status.needs().stream().limit(NEEDS).map(ActionItem::of).toList();
+    public List<Problem> needs() {
+        return fold(status.needs());
+    }
+
+    /** @param more the further problems of its kind, which have no line of their own */
+    public record Problem(ActionItem item, boolean critical, int more) {}
+
+    /** If there are too many, each kind gets one line, so that repeats hide nothing worse. */
+    static List<Problem> fold(List<StatusView.Need> needs) {
+        return needs.stream()
+                .sorted(NeedSeverity.WORST_FIRST)
+                .collect(
+                        Collectors.groupingBy(
+                                need -> needs.size() > NEEDS ? need.kind() : need.line(),
+                                LinkedHashMap::new,
+                                Collectors.toList()))
+                .values()
+                .stream()
+                .limit(NEEDS)
+                .map(same ->
+                        new Problem(
+                                ActionItem.of(same.getFirst()),
+                                NeedSeverity.isCritical(same.getFirst().kind()),
+                                same.size() - 1))
+                .toList();
     }
 
     /** Of the chart, oldest first. */

@@ -11,6 +11,7 @@ import io.holdfast.node.client.RehearsalReports;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -153,5 +154,19 @@ class OverviewPageTest {
         assertThat(figure.note())
                 .endsWith("1 of 2 clients could be backed up there, 0 were restored");
         assertThat(figure.tone()).isEqualTo("warn");
+    }
+
+    @Test
+    void silentAgentsDoNotHideRansomware() {
+        List<StatusView.Need> needs = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            needs.add(new StatusView.Need("agent-silent", "client c" + i, "silent " + i, ""));
+        }
+        needs.add(new StatusView.Need("failed-backup", "client a", "failure", ""));
+        needs.add(new StatusView.Need("suspect-backup", "client z", "ransomware", ""));
+
+        assertThat(OverviewPage.fold(needs))
+                .extracting(line -> line.item().text() + " " + line.critical() + " " + line.more())
+                .containsExactly("ransomware true 0", "failure true 0", "silent 0 false 11");
     }
 }

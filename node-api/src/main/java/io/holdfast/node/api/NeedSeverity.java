@@ -1,0 +1,58 @@
+package io.holdfast.node.api;
+
+import io.holdfast.node.api.StatusView.Need;
+import java.util.Comparator;
+import java.util.Set;
+
+/** Ranks what needs attention, alike for the status, the console and alerts. */
+public final class NeedSeverity {
+    /** The kinds that can wait for the morning. Every other kind is critical. */
+    public static final Set<String> WARNINGS =
+            Set.of(
+                    "agent-silent",
+                    "alert-fails",
+                    "approval",
+                    "certificate",
+                    "clock",
+                    "console",
+                    "deletion-fails",
+                    "deletion-waits",
+                    "disk",
+                    "empty-backup",
+                    "flood",
+                    "future-backup",
+                    "group-incomplete",
+                    "incomplete-backup",
+                    "index",
+                    "no-answer",
+                    "not-certified",
+                    "not-pushed",
+                    "not-theirs",
+                    "orphaned",
+                    "owner-asks",
+                    "portal-ends",
+                    "returned",
+                    "row-set-aside",
+                    "rto",
+                    "site-leaves",
+                    "suspended",
+                    "switchover",
+                    "test",
+                    "test-due",
+                    "warned-backup");
+
+    /** Critical before warning; then the cluster, ransomware, and other problems of clients. */
+    public static final Comparator<Need> WORST_FIRST =
+            Comparator.comparing((Need need) -> !isCritical(need.kind()))
+                    .thenComparing(need -> need.subject().startsWith("client "))
+                    .thenComparing(need ->
+                            !need.kind().equals("suspect-backup")
+                                    && !need.kind().equals("bad-backup"));
+
+    private NeedSeverity() {}
+
+    /** Whether a kind of problem needs somebody now. */
+    public static boolean isCritical(String kind) {
+        return !WARNINGS.contains(kind);
+    }
+}
