@@ -29,6 +29,8 @@
     <module>libs/cluster-config</module>
     <module>libs/web-kit</module>
     <module>server/coordinator</module>
+    <module>server/history</module>
+    <module>server/rehearsal</module>
     <module>server/alerts</module>
     <module>owner-portal</module>
     <module>server/rest-api</module>
@@ -167,6 +169,8 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>history</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>rehearsal</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>alerts</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>owner-portal</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><version>${project.version}</version></dependency>

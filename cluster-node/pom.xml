@@ -19,6 +19,8 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>history</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>rehearsal</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>

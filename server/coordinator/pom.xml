@@ -8,7 +8,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>coordinator</artifactId>
-  <description>What the leader runs: jobs, failover, retention, rehearsals</description>
+  <description>What the leader runs: jobs, failover, retention</description>
 
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
