@@ -53,6 +53,7 @@ import picocli.CommandLine.Parameters;
             ClientCommand.Revoke.class,
             ClientCommand.Retire.class,
             ClientRenameCommand.class,
+            ClientConfirmCommand.class,
             ClientCommand.Listing.class
         },
         footer = {"", "Example: holdfast client list"})
