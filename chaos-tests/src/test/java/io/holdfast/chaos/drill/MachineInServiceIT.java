@@ -79,7 +79,7 @@ class MachineInServiceIT {
                 """
                 cp -a source local; cp -a march dr; echo january >local/f
                 for site in local dr; do
-                    hooks=cluster/agents/crit-$site/hooks; mkdir -p $hooks
+                    hooks=cluster/agents/crit-$site/data/hooks; mkdir -p $hooks
                     printf '#!/bin/sh\\ncp -a %s/f %s\\n' "$PWD/$site" "$PWD/source" >$hooks/disk; chmod 755 $hooks/disk
                 done
                 """);

@@ -14,8 +14,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -126,6 +124,7 @@ class WalShippingIT {
                 until.toString(),
                 "--target",
                 "pgbase://" + copy + parameters);
+        Files.deleteIfExists(copy.resolve(".s.PGSQL.5432.lock")); // of a stand-in that still runs
         serve("copy" + restores, copy, copy);
         return sql(copy, query);
     }
@@ -376,24 +375,17 @@ class WalShippingIT {
         cluster.launch.agent("crit-local");
         cluster.holdfast.switchover("local");
         awaitProtected();
-        Path copy = home.resolve("chosen");
-        String target = "pgbase://" + copy + "?trusted";
+        insert("outdated");
+        sql(standIn, "INSERT INTO t VALUES ('at DR, after failback')");
+        cluster.backup();
+        String query =
+                "SELECT string_agg(name, '; ' ORDER BY at) FROM t WHERE name LIKE 'at DR%' OR name = 'outdated'";
+        assertThat(restored(atDr, "?trusted", query)).isEqualTo("at DR");
+        assertThat(restored("latest", "?trusted", query)).isEqualTo("at DR; at DR, after failback");
 
-        assertThat(
-                        cluster.holdfast
-                                .say("restore", SOURCE, "--until", "latest", "--target", target)
-                                .err())
-                .contains("two histories");
-        String refusal =
-                cluster.holdfast
-                        .say("restore", SOURCE, "--until", atDr.toString(), "--target", target)
-                        .err();
-        Matcher ofStandIn = Pattern.compile("backup (\\S+), made while site dr").matcher(refusal);
-        assertThat(ofStandIn.find()).as(refusal).isTrue();
-        cluster.says(
-                0, "restore", ofStandIn.group(1), "--until", atDr.toString(), "--target", target);
-        Files.delete(copy.resolve(".s.PGSQL.5432.lock")); // of the stand-in, which still runs
-        serve("chosen", copy, copy);
-        assertThat(sql(copy, "SELECT count(*) FROM t WHERE name = 'at DR'")).isEqualTo("1");
+        // The original still runs on its old folder, so that restore has confirmed nothing.
+        cluster.backup();
+        assertThat(cluster.holdfast.status().needs())
+                .anyMatch(need -> need.kind().equals("unconfirmed"));
     }
 }

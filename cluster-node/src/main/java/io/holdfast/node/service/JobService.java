@@ -7,6 +7,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.ExpiryLockPlanner;
+import io.holdfast.node.jobs.InPlaceRestores;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
@@ -255,6 +256,13 @@ final class JobService {
                     lookup.physical(pair.output());
                 });
         JobPlanner.requireReadable(row.record(), target, grant);
+        job =
+                InPlaceRestores.withConfirmed(
+                        lookup.state(),
+                        target,
+                        job,
+                        row.record(),
+                        () -> pieces.history(lookup, target.id()));
         open(
                 new StateCommand.JobOpened(
                         ofOwner ? OwnerRestoreParams.marked(lookup.state(), job, target.id()) : job,

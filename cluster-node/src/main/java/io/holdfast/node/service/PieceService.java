@@ -114,6 +114,11 @@ final class PieceService {
         return rows.stream().map(row -> view(lookup, row)).toList();
     }
 
+    /** A client's backups, newest first. */
+    Stream<CatalogRow> history(StateQueries lookup, UUID client) {
+        return catalogs(lookup).history(client);
+    }
+
     /** Whether pieces that have not expired need a client or a catalog. */
     boolean need(Resource resource) {
         return resource.type() == Resource.Type.CATALOG

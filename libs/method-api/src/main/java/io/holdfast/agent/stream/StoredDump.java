@@ -237,7 +237,8 @@ public final class StoredDump {
 
     /** A refusal that would not be if somebody vouched for the dump. Only to such a one the job adds how. */
     JobFailed forLackOfTrust(String message) {
-        wantsTrust = true; return JobFailed.refusal(message);
+        wantsTrust = true;
+        return JobFailed.refusal(message);
     }
 
     /** Whether nothing may be changed. */

@@ -1,9 +1,9 @@
 package io.holdfast.node.alerts;
 
-import io.holdfast.node.api.NeedSeverity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.holdfast.node.api.NeedSeverity;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.IOException;

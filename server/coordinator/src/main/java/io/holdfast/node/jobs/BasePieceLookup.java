@@ -38,7 +38,7 @@ final class BasePieceLookup {
         try {
             List<ChunkId> headers =
                     new MergedCatalogReader(peers, lookup, state.epoch().site())
-                            .history(client, Long.MAX_VALUE - 1)
+                            .history(client)
                             .filter(row ->
                                     state.expiry(row.piece()).isEmpty()
                                             && BackupQuery.UNDATED.matches(

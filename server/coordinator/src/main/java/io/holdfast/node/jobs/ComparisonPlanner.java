@@ -48,7 +48,7 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
 
     private Stream<CatalogRow> history() {
         return new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
-                .history(backup.client(), Long.MAX_VALUE - 1);
+                .history(backup.client());
     }
 
     private BackupFacts facts(CatalogRow row) {

@@ -1,32 +1,101 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Decides whether a restore has given a machine the current data of a source. Pure. */
-final class InPlaceRestores {
+/**
+ * Decides whether a restore gives a machine the current data of a source. That is decided when the restore is ordered, and kept in its
+ * input: a site that returns later may bring newer backups. Pure.
+ */
+public final class InPlaceRestores {
+    /** The param of a restore's input for each source that it brings up to date. */
+    private static final String CONFIRMS = "confirms";
+
+    /** WAL that reaches beyond a backup has begun at most so long before it. */
+    private static final long MAX_WAL_JOB_MICROS = TimeUnit.HOURS.toMicros(2);
+
     private InPlaceRestores() {}
+
+    /**
+     * Returns the restore with the sources for which it puts its machine into service.
+     *
+     * @param history the client's backups, newest first; may block. If it throws an ApiException, the restore confirms nothing
+     */
+    public static Job withConfirmed(
+            ClusterState state,
+            StateQueries.Client target,
+            Job restore,
+            CatalogRecord backup,
+            Supplier<Stream<CatalogRow>> history) {
+        List<String> sources =
+                MachinesInService.of(state, target.id())
+                        .unconfirmed(
+                                sources(restore, backup),
+                                MachinesInService.addressed(target.view(), state.epoch().site()),
+                                Long.MAX_VALUE);
+        if (sources.isEmpty() || !backup.client().equals(target.id())) {
+            return restore;
+        }
+        List<BackupFacts> recent;
+        try {
+            recent =
+                    history.get()
+                            .map(row -> BackupFactsReader.of(state, row.record()))
+                            .takeWhile(other ->
+                                    other.timeMicros()
+                                            > backup.backupTimeMicros() - MAX_WAL_JOB_MICROS)
+                            .toList();
+        } catch (ApiException e) {
+            return restore;
+        }
+        Job.Pair pair = restore.pairs().getFirst();
+        List<Identifier.Param> params = new ArrayList<>(pair.input().params());
+        sources.stream()
+                .filter(source -> isLast(BackupFactsReader.of(state, backup), source, recent))
+                .forEach(source -> params.add(Identifier.keyValue(CONFIRMS, source)));
+        Identifier input =
+                new Identifier(
+                        pair.input().endpoint(),
+                        pair.input().method(),
+                        params,
+                        pair.input().location());
+        return new Job(restore.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
+    }
+
+    /** Reads what {@link #withConfirmed} has added. */
+    static Stream<String> confirmedBy(JobRecord restore) {
+        return JobPlanner.values(restore.job().pairs().getFirst().input(), CONFIRMS).stream();
+    }
 
     /**
      * The sources that a restore writes whole, and to their own place. A PostgreSQL server has no fixed place: its next base backup tells
      * whether it runs on the restored folder.
      */
-    static List<String> sources(JobRecord restore, CatalogRecord backup) {
-        Identifier output = JobPlanner.location(restore.job());
+    static List<String> sources(Job restore, CatalogRecord backup) {
+        Identifier output = JobPlanner.location(restore);
         Overwrite overwrite = Overwrite.of(output);
-        if (JobPlanner.isDryRun(restore.job())
-                || !backup.client().equals(restore.client())
+        if (JobPlanner.isDryRun(restore)
                 || overwrite == Overwrite.NEVER
                 || overwrite == Overwrite.OLDER
                 || output.param("until").isPresent()) {
@@ -34,7 +103,7 @@ final class InPlaceRestores {
         }
         return BackupFacts.of(backup).sources().stream()
                 .filter(source ->
-                        JobPlanner.without(restore).stream()
+                        BackupFacts.of(backup).lacks().stream()
                                 .noneMatch(lacking -> ClientResource.isIn(lacking, source)))
                 .filter(source -> isWritten(source, backup.root(), output))
                 .map(source -> WalSource.isWal(source) ? WalSource.baseOf(source) : source)
@@ -74,7 +143,7 @@ final class InPlaceRestores {
     /**
      * Whether a backup has the last data of a source. Later backups that are incomplete or not clean do not count.
      *
-     * @param history the client's backups when the restore began, newest first
+     * @param history the client's backups since about its time
      */
     static boolean isLast(BackupFacts restored, String source, List<BackupFacts> history) {
         List<BackupQuery> queries =

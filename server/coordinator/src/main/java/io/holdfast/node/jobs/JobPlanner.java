@@ -466,7 +466,7 @@ public final class JobPlanner {
         return values(restore.job().pairs().getFirst().output(), WITHOUT);
     }
 
-    private static List<String> values(Identifier identifier, String key) {
+    static List<String> values(Identifier identifier, String key) {
         return identifier.params().stream()
                 .filter(p -> p instanceof KeyValue kv && kv.key().equals(key))
                 .map(Identifier.Param::value)

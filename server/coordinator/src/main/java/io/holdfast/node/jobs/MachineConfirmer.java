@@ -7,7 +7,6 @@ import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
-import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -16,13 +15,11 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
-import io.holdfast.transport.wire.RemoteException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -34,9 +31,6 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
 
     /** A write is refused when another job or an operator has confirmed a source at the same moment. */
     private static final int MAX_ATTEMPTS = 10;
-
-    /** WAL that reaches beyond a backup has begun at most so long before it. */
-    private static final long MAX_WAL_JOB_MICROS = TimeUnit.HOURS.toMicros(2);
 
     /** Confirms the sources that their application replicates. */
     void confirmReplicated(JobRecord backup) throws InterruptedException {
@@ -111,7 +105,9 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
             confirm(
                     job,
                     after,
-                    () -> broughtUpToDate(job).filter(source -> !WalSource.isBase(source)));
+                    () ->
+                            InPlaceRestores.confirmedBy(job)
+                                    .filter(source -> !WalSource.isBase(source)));
         }
     }
 
@@ -138,38 +134,8 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                 .filter(job -> job.isRestore() && job.state().isComplete())
                 .filter(restore ->
                         outcome.getTotals().getRestoredByList().contains(restore.id().toString()))
-                .flatMap(this::broughtUpToDate)
+                .flatMap(InPlaceRestores::confirmedBy)
                 .anyMatch(source::equals);
-    }
-
-    private Stream<String> broughtUpToDate(JobRecord restore) {
-        StateQueries lookup = lookup();
-        if (machineOf(restore) == Site.LOCAL
-                && MachinesInService.of(lookup.state(), restore.client()).changes().isEmpty()) {
-            return Stream.empty(); // spares nearly all restores the catalog
-        }
-        CatalogRecord row;
-        try {
-            row =
-                    peers.catalogRow(lookup, JobPlanner.pieceOf(restore.job()).orElseThrow())
-                            .record();
-        } catch (RemoteException e) {
-            LOG.warn("Restore {} confirms no source: {}", restore.id(), e.getMessage());
-            return Stream.empty();
-        }
-        List<String> sources = InPlaceRestores.sources(restore, row);
-        if (sources.isEmpty()) {
-            return Stream.empty();
-        }
-        List<BackupFacts> history =
-                new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
-                        .history(restore.client(), restore.openedMicros())
-                        .map(other -> BackupFactsReader.of(lookup.state(), other.record()))
-                        .takeWhile(other ->
-                                other.timeMicros() > row.backupTimeMicros() - MAX_WAL_JOB_MICROS)
-                        .toList();
-        BackupFacts restored = BackupFactsReader.of(lookup.state(), row);
-        return sources.stream().filter(source -> InPlaceRestores.isLast(restored, source, history));
     }
 
     /** Without an answer from the catalogs, the sources stay unconfirmed and the job goes on. */

@@ -12,6 +12,7 @@ import io.holdfast.standard.Job;
 import io.holdfast.standard.Uuid7;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -55,7 +56,12 @@ record OtherMachineBackups(
             if (job.isLog() || JobMachine.unconfirmed(lookup, job).isEmpty()) {
                 return;
             }
-            open(job);
+            // A folder that was named by hand may not exist on the other machine.
+            if (!Collections.disjoint(
+                    JobPlanner.clientOf(lookup, job).view().sources(),
+                    MissingSourceDetector.sources(job))) {
+                open(job);
+            }
         } catch (ApiException e) {
             LOG.warn(
                     "The other machine is not backed up before job {}: {}",

@@ -77,13 +77,13 @@ public final class MergedCatalogReader {
     }
 
     /**
-     * A client's backups up to a time, newest first. Pages are fetched as the stream is read.
+     * A client's backups, newest first. Pages are fetched as the stream is read.
      *
      * @throws ApiException if a catalog is silent at both sites
      */
-    public Stream<CatalogRow> history(UUID client, long untilMicros) {
+    public Stream<CatalogRow> history(UUID client) {
         return Stream.iterate(
-                        page(client, untilMicros + 1),
+                        page(client, Long.MAX_VALUE),
                         page -> !page.isEmpty(),
                         page ->
                                 page.size() < PAGE_ROWS

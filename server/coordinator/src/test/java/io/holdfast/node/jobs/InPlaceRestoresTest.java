@@ -77,7 +77,7 @@ class InPlaceRestoresTest {
                         client.id(),
                         "");
 
-        assertThat(String.join(" ", InPlaceRestores.sources(restore, row)))
+        assertThat(String.join(" ", InPlaceRestores.sources(restore.job(), row)))
                 .isEqualTo(confirmed == null ? "" : confirmed);
     }
 
