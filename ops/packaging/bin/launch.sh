@@ -17,6 +17,8 @@ launch() {
         if [ ! -d /usr/lib/locale/C.utf8 ] && locale -a 2>/dev/null | grep -qx en_US.utf8; then LC_ALL=en_US.UTF-8; fi
         ;;
     esac
+    # Java tells a full disk from a bad sector only by the C library's message. Unlike LC_MESSAGES, this overrides LC_ALL.
+    export LANGUAGE=C
     set -f
     # No machine code in a cache: it would be that of the processor that made the package.
     # Native libraries lie unpacked: /tmp may be noexec.
