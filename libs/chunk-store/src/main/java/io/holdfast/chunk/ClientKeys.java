@@ -341,6 +341,11 @@ public final class ClientKeys {
         return secret.clone();
     }
 
+    /** The epochs of all own secrets. */
+    List<Integer> epochs() {
+        return List.copyOf(own.keySet());
+    }
+
     /** Makes the keys of chunks of files. */
     Mac dataMac() {
         return mac(shared);

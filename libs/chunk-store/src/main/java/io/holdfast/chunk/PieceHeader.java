@@ -58,6 +58,8 @@ public record PieceHeader(
     private static final int VERSION = 2;
     private static final int MAX_BODY_BYTES = 1 << 20;
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
+    private static final String OTHER_SECRET =
+            "the client's secret is another one, or a field was changed";
 
     /**
      * The header of a new piece.
@@ -98,13 +100,18 @@ public record PieceHeader(
      * @throws WrongKey when these are not the keys of the piece's client, or a field was changed
      */
     public Reference open(ClientKeys keys) throws WrongKey {
-        byte[] secret;
-        try {
-            secret = keys.ownSecret(keyEpoch);
-        } catch (FormatException e) {
-            throw wrongKey("it is sealed with secret " + keyEpoch + ", which " + keys + " lacks");
+        // Two sites that were cut off may both have used an epoch; one secret then has another
+        // number.
+        for (int epoch : keys.epochs().reversed()) {
+            byte[] key = cipher(Cipher.DECRYPT_MODE, keys.ownSecret(epoch), rootKey.toByteArray());
+            if (key != null && key.length == Reference.KEY_BYTES) {
+                return Reference.of(root, key);
+            }
         }
-        return open(secret);
+        throw wrongKey(
+                keys.epochs().contains(keyEpoch)
+                        ? OTHER_SECRET
+                        : "it is sealed with secret " + keyEpoch + ", which " + keys + " lacks");
     }
 
     /**
@@ -125,7 +132,7 @@ public record PieceHeader(
     private Reference open(byte[] secret) throws WrongKey {
         byte[] key = cipher(Cipher.DECRYPT_MODE, secret, rootKey.toByteArray());
         if (key == null || key.length != Reference.KEY_BYTES) {
-            throw wrongKey("the client's secret is another one, or a field was changed");
+            throw wrongKey(OTHER_SECRET);
         }
         return Reference.of(root, key);
     }

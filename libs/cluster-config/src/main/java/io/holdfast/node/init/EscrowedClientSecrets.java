@@ -13,19 +13,58 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /** A client's own secrets as stored in its resource, each encrypted for the recovery key. */
 public final class EscrowedClientSecrets {
     /** Before the epoch of a secret. */
     private static final String FIELD = "clientSecret.";
 
+    /** Before a number. Such a secret was made at a site that was cut off, while the other site used its epoch too. */
+    private static final String MERGED = "mergedSecret.";
+
     private EscrowedClientSecrets() {}
 
     /** The free fields of a client that hold its secrets. */
     public static Map<String, String> fields(Resource client) {
         Map<String, String> secrets = new TreeMap<>(client.optional());
-        secrets.keySet().removeIf(field -> !field.startsWith(FIELD));
+        secrets.keySet().removeIf(field -> !field.startsWith(FIELD) && !field.startsWith(MERGED));
         return secrets;
+    }
+
+    /** Returns {@code ours} with the secrets of another version of the same client, too. */
+    public static Resource union(Resource ours, Resource theirs) {
+        Map<String, String> known = fields(ours);
+        boolean hasDiverged = !fields(theirs).entrySet().containsAll(known.entrySet());
+        Resource all = ours;
+        for (Map.Entry<String, String> secret : fields(theirs).entrySet()) {
+            if (!known.containsValue(secret.getValue())) {
+                all =
+                        all.withOptional(
+                                hasDiverged ? MERGED + fields(all).size() : secret.getKey(),
+                                secret.getValue());
+            }
+        }
+        return all;
+    }
+
+    /**
+     * Gives each merged secret an unused epoch; a backup opens with a secret of any epoch. The highest epoch seals, so without a new
+     * secret only the gaps below it are used, which the last enrolment has left.
+     */
+    private static void addMerged(
+            Resource client, SortedMap<Integer, byte[]> slots, boolean rotate) {
+        int limit = rotate || slots.isEmpty() ? Integer.MAX_VALUE : slots.lastKey();
+        client.optional()
+                .forEach((field, slot) -> {
+                    if (field.startsWith(MERGED)) {
+                        IntStream.range(1, limit)
+                                .filter(epoch -> !slots.containsKey(epoch))
+                                .findFirst()
+                                .ifPresent(epoch ->
+                                        slots.put(epoch, Base64.getDecoder().decode(slot)));
+                    }
+                });
     }
 
     /** The resource with the present secret of these keys. */
@@ -80,6 +119,7 @@ public final class EscrowedClientSecrets {
                                 Base64.getDecoder().decode(slot));
                     }
                 });
+        addMerged(client, slots, rotate);
         slots.replaceAll(
                 (_, slot) -> resealed(slot, client.id(), former, opened.recoveryKey(), random));
         try {
