@@ -11,10 +11,13 @@ import io.holdfast.standard.Retention;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The rules for which resources refer to which others, and what each may remove. The state machine enforces them on every write: no
@@ -58,7 +61,7 @@ public final class ReferentialIntegrity {
     private ReferentialIntegrity() {}
 
     /** Why a policy cannot become another one: its lock would be shorter. Empty when it can. */
-    static Optional<String> unlocks(Resource old, Resource next) {
+    public static Optional<String> unlocks(Resource old, Resource next) {
         if (old.type() != Resource.Type.POLICY) {
             return Optional.empty();
         }
@@ -111,6 +114,33 @@ public final class ReferentialIntegrity {
                                 .filter(name -> state.resource(n.to(), name).isEmpty())
                                 .map(name -> n.to().word() + " '" + name + "'"))
                 .findFirst();
+    }
+
+    /** The names that a resource refers to, by their type. */
+    public static Map<Resource.Type, String> references(Resource resource) {
+        Map<Resource.Type, String> names = new EnumMap<>(Resource.Type.class);
+        TABLE.stream()
+                .filter(n -> n.from() == resource.type())
+                .forEach(n -> named(resource, n).ifPresent(name -> names.put(n.to(), name)));
+        return names;
+    }
+
+    /** Whether a returned site has changed how long data stays, in a way that this state lacks. */
+    public static boolean lacksRetentionChange(ClusterState state, DivergentResource item) {
+        Optional<Resource> ours =
+                state.resource(item.id())
+                        .map(VersionedResource::resource)
+                        .filter(r -> r.type() != Resource.Type.ALERT);
+        return ours.isPresent()
+                && item.base().isPresent()
+                && item.theirs().isPresent()
+                && RULING.stream()
+                        .anyMatch(key ->
+                                Stream.of(item.base().get(), ours.get())
+                                        .noneMatch(other ->
+                                                Objects.equals(
+                                                        other.info().get(key),
+                                                        item.theirs().get().info().get(key))));
     }
 
     private static Optional<String> named(Resource resource, Naming naming) {

@@ -2,34 +2,82 @@ package io.holdfast.node.retention;
 
 import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValueCache;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.ReferentialIntegrity;
+import io.holdfast.replication.state.ReplicationStatus;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Pauses automatic expiry for the undelete period after a recovery from a store, since the state backup may have missed a hold, a
- * longer retention or an {@code undelete}. Pure.
+ * Pauses automatic expiry while the cluster state may lack a hold, a longer retention or an {@code undelete}: for the undelete period
+ * after a recovery from a store, and after a forced failover until the lost site's changes are merged. Pure.
  */
 final class PostRecoveryExpiryPause {
+    private static final DerivedValueCache.Key<Boolean> AWAITS_REVIEW =
+            new DerivedValueCache.Key<>();
+
     private PostRecoveryExpiryPause() {}
 
-    /** When the pause ends, epoch microseconds; 0 where there was no recovery. */
+    /** When the pause ends, epoch microseconds; 0 where there is none. */
     static long until(ClusterState state, Duration delay) {
+        return awaitsReview(state)
+                ? Long.MAX_VALUE
+                : Math.max(afterRecovery(state, delay), afterFailover(state, delay));
+    }
+
+    private static long afterRecovery(ClusterState state, Duration delay) {
         return state.recoveredMicros() == 0
                 ? 0
                 : state.recoveredMicros() + delay.toMillis() * 1_000;
     }
 
+    /** A replaced site has no report to hand over, and goes straight to CATCHUP. */
+    private static long afterFailover(ClusterState state, Duration delay) {
+        if (state.forcedMicros() == 0
+                || state.hasOneSite()
+                || state.repl().mode() == ReplicationStatus.Mode.CATCHUP
+                || ReturnedSiteViews.forced(state)
+                        .filter(forced -> !ReturnedSiteViews.isComplete(state, forced))
+                        .isEmpty()) {
+            return 0;
+        }
+        return state.abandoned()
+                .map(site -> site.timeMicros() + delay.toMillis() * 1_000)
+                .orElse(Long.MAX_VALUE);
+    }
+
+    private static boolean awaitsReview(ClusterState state) {
+        return state.derived()
+                .get(
+                        AWAITS_REVIEW,
+                        () ->
+                                state.reports().stream()
+                                        .filter(DivergenceReport::isOpen)
+                                        .flatMap(report -> report.resources().stream())
+                                        .anyMatch(item ->
+                                                ReferentialIntegrity.lacksRetentionChange(
+                                                        state, item)));
+    }
+
     /** What a verdict is during the pause; empty after it. */
     static Optional<SiteRetentionPlan.Verdict> waiting(
             ClusterState state, Duration delay, long nowMicros, SiteRetentionPlan.Verdict verdict) {
-        long until = until(state, delay);
-        return nowMicros >= until
+        long until = afterRecovery(state, delay);
+        if (nowMicros < until) {
+            return Optional.of(
+                    verdict.waits(
+                            "the cluster was recovered from a store; nothing expires before "
+                                    + Moment.of(until),
+                            "the cluster was recovered recently"));
+        }
+        return nowMicros >= until(state, delay) || verdict.expires().isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         verdict.waits(
-                                "the cluster was recovered from a store; nothing expires before "
-                                        + Moment.of(until),
-                                "the cluster was recovered recently"));
+                                "the other site may have a hold or a longer retention; see: holdfast reconcile",
+                                "the other site is not reconciled"));
     }
 }
