@@ -7,7 +7,7 @@
 @param DrPage model
 !{var report = model.report().value(); var sites = model.sites();}
 @if(!model.isMoving())@template.dr.unknown(model.report())@endif
-@if(report != null && !model.isMoving() && (report.needsSignature() || !report.settings().isEmpty() || !report.corrupt().isEmpty()))
+@if(report != null && !model.isMoving() && (report.needsSignature() || !report.settings().isEmpty() || !report.corrupt().isEmpty() || !report.allNotes().isEmpty()))
   !{var lost = "dr".equals(report.site()) ? "DR" : "local"; var rows = PagedRows.of(visit, "report", report.settings());}
   <section class="block" aria-labelledby="changes">
     <header><h2 id="changes">What was changed at ${lost} alone</h2>
@@ -16,6 +16,7 @@
     @if(!report.corrupt().isEmpty())
       <div class="notice bad">@template.kit.i("cross")<div>The sites have different backups of the same job: ${FailoverChecklists.some(report.corrupt().stream().map(c -> c.clientName()).toList())}. <a href="/storage#verify">Verify the stores.</a></div></div>
     @endif
+    @for(var note : report.allNotes())<p>${note}</p>@endfor
     @if(rows.all() > 0)
       <table>
         <thead><tr><th>Setting</th><th>Change</th><th class="num">Here</th></tr></thead>

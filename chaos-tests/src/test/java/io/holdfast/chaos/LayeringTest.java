@@ -48,6 +48,7 @@ class LayeringTest {
                     "rehearsal",
                     "alerts",
                     "recovery",
+                    "merge",
                     "audit",
                     "service",
                     "access",

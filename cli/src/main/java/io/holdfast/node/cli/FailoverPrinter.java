@@ -165,6 +165,7 @@ final class FailoverPrinter {
                                 .append(" there and ")
                                 .append(c.ours())
                                 .append(" here; verify both\n"));
+        view.allNotes().forEach(note -> text.append("  ").append(note).append('\n'));
         text.append(settings(view.settings()));
         ReconcileView.Signature signature = view.signature();
         if (view.needsSignature()) {

@@ -51,7 +51,7 @@ public record FormField(
 
     /** Whether it is the cluster's passphrase, which no server sees otherwise. */
     public boolean isPassphrase() {
-        return key.equals("passphrase-file") || key.equals("new-passphrase-file");
+        return key.endsWith("passphrase-file");
     }
 
     /** Whether it is ticked, not typed. */

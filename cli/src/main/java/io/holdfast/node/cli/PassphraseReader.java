@@ -37,7 +37,7 @@ final class PassphraseReader {
         return read(file, true, "New passphrase: ", "--new-passphrase-file");
     }
 
-    private static char[] read(@Nullable Path file, boolean isNew, String question, String option)
+    static char[] read(@Nullable Path file, boolean isNew, String question, String option)
             throws IOException {
         byte[] bytes =
                 file == null

@@ -16,9 +16,13 @@ import picocli.CommandLine.Parameters;
         name = "reconcile",
         description = {
             "Review a site that returned after a failover: merged backups, changes, catch-up.",
-            "Its configuration changes are never applied automatically: apply what you want, then sign."
+            "Its holds, locks, marks and keys are merged automatically. Apply the other changes that you want, then sign."
         },
-        subcommands = {ReconcileCommand.Apply.class, ReconcileCommand.Sign.class},
+        subcommands = {
+            ReconcileCommand.Apply.class,
+            ReconcileKeysCommand.class,
+            ReconcileCommand.Sign.class
+        },
         footer = {
             "",
             "Example: holdfast reconcile",
@@ -38,7 +42,7 @@ final class ReconcileCommand extends ApiCommand {
             name = "apply",
             description = {
                 "Apply one change from the returned site, or all of its new resources.",
-                "It is an ordinary write: refused when the resource has changed meanwhile."
+                "Only the fields that it changed are written. Refused when the resource has changed meanwhile."
             },
             footer = {
                 "",

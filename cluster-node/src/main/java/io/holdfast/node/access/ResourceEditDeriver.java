@@ -3,7 +3,7 @@ package io.holdfast.node.access;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.view.ReturnedSiteViews;
+import io.holdfast.node.merge.ReturnedChange;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
@@ -30,10 +30,10 @@ final class ResourceEditDeriver {
             case Requests.Changes changes when call.name().equals("change") -> Optional.of(changes);
             case Requests.Reapply again ->
                     Optional.of(
-                            ReturnedSiteViews.item(state, again.item())
-                                    .theirs()
-                                    .map(theirs ->
-                                            put(ResourceView.of(theirs, StateCommand.ANY_VERSION)))
+                            ReturnedChange.of(state, again.item())
+                                    .result()
+                                    .map(merged ->
+                                            put(ResourceView.of(merged, StateCommand.ANY_VERSION)))
                                     .orElseGet(() -> delete(again.item())));
             case null, default -> Optional.empty();
         };

@@ -2,6 +2,8 @@ package io.holdfast.node.server;
 
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.KeyringSlots;
+import io.holdfast.node.merge.ReturnMerger;
 import io.holdfast.node.retention.ClockJumpDetector;
 import io.holdfast.node.retention.GcCoordinator;
 import io.holdfast.node.site.AppliedStateListener;
@@ -44,7 +46,14 @@ final class SiteWiring {
                         core.actions,
                         log,
                         core.peers,
-                        core.authority.driver());
+                        core.authority.driver(),
+                        new ReturnMerger(
+                                log::state,
+                                log::submit,
+                                ReturnMerger.through(core.watch, core.mbrFile::current),
+                                key ->
+                                        KeyringSlots.isSigned(
+                                                key, core.tls.root(), core.revocations)));
         roster =
                 new TopologyManager(
                         core.raft, log, core.watch, () -> core.authority.driver().get().state());

@@ -41,6 +41,8 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.merge.ReconcileReport;
+import io.holdfast.node.merge.ReturnedChange;
 import io.holdfast.node.rehearsal.RehearsalRunner;
 import io.holdfast.node.retention.GcCoordinator;
 import io.holdfast.node.site.SiteStateMachineDriver;
@@ -53,9 +55,7 @@ import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.StorageFailoverManager;
 import io.holdfast.node.view.ApiViewFactory;
-import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.state.DivergenceReport;
-import io.holdfast.replication.state.DivergentResource;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -515,19 +515,19 @@ public final class NodeApiService implements CoreApi {
                 "the change of item " + request.item(),
                 leader -> leader.reconcileApply(request),
                 () -> {
-                    DivergentResource item = ReturnedSiteViews.item(log.state(), request.item());
                     Optional<StateCommand> write =
-                            ReturnedSiteViews.write(log.state(), item, request.oursVersion());
+                            ReturnedChange.of(log.state(), request.item())
+                                    .write(request.oursVersion());
                     if (write.isPresent()) {
-                        resources.requireKeyRules(write.get());
+                        resources.requireAllowed(write.get());
                         log.submit(write.get());
                         log.submit(
                                 new StateCommand.AuditNote(
                                         operator(request.operator()),
                                         "made a change of the returned site here too",
-                                        item.id().toString()));
+                                        request.item().toString()));
                     }
-                    return ReturnedSiteViews.setting(item, log.state());
+                    return ReconcileReport.setting(ReturnedChange.of(log.state(), request.item()));
                 });
     }
 

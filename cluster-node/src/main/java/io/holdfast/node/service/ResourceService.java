@@ -155,9 +155,12 @@ final class ResourceService {
     }
 
     /** For a write that does not come through this class. */
-    void requireKeyRules(StateCommand command) {
+    void requireAllowed(StateCommand command) {
         if (command instanceof StateCommand.PutResource put) {
             requireKeyRules(log.state(), put.resource());
+        } else if (command instanceof StateCommand.DeleteResource delete) {
+            requireNoPieces(delete.id());
+            stored(log.state(), delete.id()).filter(r -> r.type() == Resource.Type.DOMAIN_KEY).ifPresent(this::requireUnneededKey);
         }
     }
 

@@ -12,6 +12,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.WaitReason;
+import io.holdfast.node.merge.ReconcileReport;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.NodeRpcClients;
@@ -491,7 +492,7 @@ public final class StatusService {
         ShipStatus.CatchUp catchUp = shipping.at(site, watch).catchUp();
         return ReturnedSiteViews.forced(state)
                 .map(change ->
-                        ReturnedSiteViews.view(
+                        ReconcileReport.view(
                                 state,
                                 change,
                                 stage(state, change.epoch().site().peer(), catchUp),

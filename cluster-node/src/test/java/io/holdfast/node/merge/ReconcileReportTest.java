@@ -1,4 +1,4 @@
-package io.holdfast.node.view;
+package io.holdfast.node.merge;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,6 +8,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.ReconcileView.Setting;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -24,7 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class ReturnedSiteViewsTest {
+class ReconcileReportTest {
     private static final Epoch DR = new Epoch(2, Site.DR);
     private static final UUID NEW = new UUID(0xc11, 7);
     private static final UUID ROW = new UUID(0x4e, 9);
@@ -40,7 +41,7 @@ class ReturnedSiteViewsTest {
 
     private static ReconcileView view(TestCluster active) {
         ClusterState state = active.state();
-        return ReturnedSiteViews.view(
+        return ReconcileReport.view(
                 state,
                 ReturnedSiteViews.forced(state).orElseThrow(),
                 "CATCHUP",
@@ -118,30 +119,18 @@ class ReturnedSiteViewsTest {
         split.lost.delete(TestCluster.NONCRIT);
         TestCluster active = split.returned();
         long seen = setting(active, ROW).ours().version();
-        StateCommand write =
-                ReturnedSiteViews.write(
-                                active.state(), ReturnedSiteViews.item(active.state(), ROW), seen)
-                        .get();
+        StateCommand write = ReturnedChange.of(active.state(), ROW).write(seen).get();
         assertThat(write).isEqualTo(new StateCommand.PutResource(row("127.50.4.10"), seen));
         active.apply(write);
         assertThat(setting(active, ROW).classification()).isEqualTo("IDENTICAL");
-        assertThat(
-                        ReturnedSiteViews.write(
-                                active.state(), ReturnedSiteViews.item(active.state(), ROW), seen))
-                .isEmpty();
-        assertThat(
-                        ReturnedSiteViews.write(
-                                active.state(), ReturnedSiteViews.item(active.state(), NEW), 0))
+        assertThat(ReturnedChange.of(active.state(), ROW).write(seen)).isEmpty();
+        assertThat(ReturnedChange.of(active.state(), NEW).write(0))
                 .contains(
                         new StateCommand.PutResource(
                                 client(NEW, "new", "127.10.11.24:3456"), StateCommand.NEW));
-        assertThat(
-                        ReturnedSiteViews.write(
-                                active.state(),
-                                ReturnedSiteViews.item(active.state(), TestCluster.NONCRIT),
-                                1))
+        assertThat(ReturnedChange.of(active.state(), TestCluster.NONCRIT).write(1))
                 .contains(new StateCommand.DeleteResource(TestCluster.NONCRIT, 1));
-        assertThatThrownBy(() -> ReturnedSiteViews.item(active.state(), TestCluster.CRIT))
+        assertThatThrownBy(() -> ReturnedChange.of(active.state(), TestCluster.CRIT))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining(TestCluster.CRIT.toString());
     }

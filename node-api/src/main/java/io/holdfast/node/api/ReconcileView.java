@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param handedOver the nodes of the returned site that have handed over everything they had
  * @param merged data pieces that only the returned site had, now in the catalog and restorable
  * @param aborted jobs that were unfinished there
- * @param settings what was changed in the resource DB there: never applied automatically
+ * @param settings what was changed in the resource DB there: only what protects backups is applied automatically
  * @param corrupt jobs of which both sites have a piece, and not the same one
  * @param needsSignature whether a switchover waits for {@code holdfast reconcile sign}
  * @param signature who has signed; absent while nobody has
@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param bytesMoved bytes sent to it in this catch-up
  * @param chunksMissing the same in chunks
  * @param chunksMoved the same in chunks
+ * @param notes what was merged automatically, and what that leaves to do, a sentence each; absent before release 0.4
  */
 public record ReconcileView(
         String state,
@@ -42,7 +43,8 @@ public record ReconcileView(
         long bytesMissing,
         long bytesMoved,
         long chunksMissing,
-        long chunksMoved) {
+        long chunksMoved,
+        @Nullable List<String> notes) {
     /** Copies the lists. */
     public ReconcileView {
         handedOver = List.copyOf(handedOver);
@@ -50,6 +52,48 @@ public record ReconcileView(
         aborted = List.copyOf(aborted);
         settings = List.copyOf(settings);
         corrupt = List.copyOf(corrupt);
+        notes = notes == null ? null : List.copyOf(notes);
+    }
+
+    /** A report without notes. */
+    public ReconcileView(
+            String state,
+            @Nullable String site,
+            @Nullable UUID forkLineage,
+            long forkIndex,
+            List<String> handedOver,
+            List<Merged> merged,
+            List<UUID> aborted,
+            List<Setting> settings,
+            List<Corrupt> corrupt,
+            boolean needsSignature,
+            @Nullable Signature signature,
+            long bytesMissing,
+            long bytesMoved,
+            long chunksMissing,
+            long chunksMoved) {
+        this(
+                state,
+                site,
+                forkLineage,
+                forkIndex,
+                handedOver,
+                merged,
+                aborted,
+                settings,
+                corrupt,
+                needsSignature,
+                signature,
+                bytesMissing,
+                bytesMoved,
+                chunksMissing,
+                chunksMoved,
+                null);
+    }
+
+    /** The {@link #notes}, or none. */
+    public List<String> allNotes() {
+        return notes == null ? List.of() : notes;
     }
 
     /**

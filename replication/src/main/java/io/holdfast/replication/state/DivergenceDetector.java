@@ -101,7 +101,7 @@ public final class DivergenceDetector {
         }
 
         /** Whether an entry of the divergent log is not in the log that was taken over. */
-        boolean isBefore(long entryTerm, long entryIndex) {
+        public boolean isBefore(long entryTerm, long entryIndex) {
             return entryTerm > term || entryIndex > index;
         }
     }
@@ -298,7 +298,7 @@ public final class DivergenceDetector {
                                     c.who(),
                                     "took back the end of "
                                             + c.ids().size()
-                                            + " pieces and holds (do it here too): "
+                                            + " pieces and holds: "
                                             + c.reason(),
                                     ""));
             case StateCommand.HoldAdd c ->
@@ -307,7 +307,7 @@ public final class DivergenceDetector {
                                     time,
                                     entry.epoch(),
                                     c.who(),
-                                    "held (hold it here too, if it shall be kept): " + c.reason(),
+                                    "held: " + c.reason(),
                                     c.piece()
                                             .map(id -> "piece " + id)
                                             .orElseGet(

@@ -19,7 +19,7 @@ public final class DedupDomainMoveFields {
     public static final String MOVE = "domainMove";
 
     /** The UUIDs of the domains that the client has left. Their keys open its older backups and its recorded secrets. */
-    private static final String FORMER = "formerDomains";
+    public static final String FORMER = "formerDomains";
 
     /** Present from the write of a move until DR has it. */
     private static final String PENDING = "domainMovePending";
@@ -81,7 +81,7 @@ public final class DedupDomainMoveFields {
     }
 
     /** The resource with these among its former domains. */
-    static Resource left(Resource client, List<UUID> domains) {
+    public static Resource left(Resource client, List<UUID> domains) {
         String former =
                 Stream.concat(former(client).stream(), domains.stream().map(UUID::toString))
                         .distinct()

@@ -65,6 +65,18 @@ public final class DomainKeyOpener {
                 key, recoveryKey(key.domain(), UnlockedDomainKeys.recoverySlot(key)));
     }
 
+    /** Encrypts a key that another passphrase has opened for this one. Without a keyring, the caller must have checked the passphrase. */
+    public DomainKeyResource reseal(
+            DomainKeyResource key, UnlockedDomainKeys opened, SecureRandom random)
+            throws WrongPassphrase {
+        return unlocked()
+                .map(ring -> opened.resealed(key, ring, random))
+                .orElseGet(() ->
+                        key.withSlot(
+                                UnlockedDomainKeys.RECOVERY,
+                                opened.recoveryKey().sealed(key.domain(), passphrase, random)));
+    }
+
     /** The resource of a new domain. Without a keyring, the caller must have checked the passphrase. */
     public DomainKeyResource create(String name, UUID domain, SecureRandom random)
             throws WrongPassphrase {

@@ -20,7 +20,7 @@ import java.util.UUID;
 @SuppressWarnings("ArrayRecordComponent")
 public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     static final String RECOVERY = "recovery";
-    private static final String SECRET = "secret";
+    static final String SECRET = "secret";
 
     /** The resource of a new domain. The caller wipes the passphrase. */
     public static DomainKeyResource create(

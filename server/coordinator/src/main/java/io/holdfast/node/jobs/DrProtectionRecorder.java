@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
@@ -12,16 +13,19 @@ import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +33,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -139,7 +144,8 @@ public final class DrProtectionRecorder {
         Site active = lookup.state().epoch().site();
         try {
             if (!isListed(lookup, job, active.peer())
-                    || job.epoch().site() != active && !isListed(lookup, job, active)) {
+                    || job.epoch().site() != active && !isListed(lookup, job, active)
+                    || lacksKey(lookup, job)) {
                 return false;
             }
             marks.asked(job.id());
@@ -164,6 +170,41 @@ public final class DrProtectionRecorder {
             LOG.debug("Backup of job {} is not protected yet: {}", job.id(), e.getMessage());
             return false;
         }
+    }
+
+    /** Whether a merged backup is of a dedup domain whose key only the returned site had. Only its header names the domain. */
+    private boolean lacksKey(StateQueries lookup, JobRecord job) {
+        ClusterState state = lookup.state();
+        if (!job.recovered()) {
+            return false;
+        }
+        Set<UUID> missing =
+                state.reports().stream()
+                        .flatMap(report -> report.resources().stream())
+                        .flatMap(item -> item.theirs().stream())
+                        .filter(resource -> resource.type() == Resource.Type.DOMAIN_KEY)
+                        .map(key -> DomainKeyResource.of(key).domain())
+                        .collect(Collectors.toCollection(HashSet::new));
+        state.resources(Resource.Type.DOMAIN_KEY)
+                .forEach(key -> missing.remove(DomainKeyResource.of(key.resource()).domain()));
+        if (missing.isEmpty()) {
+            return false;
+        }
+        Endpoint storage =
+                lookup.physical(Identifier.parse(job.row().orElseThrow().location())).endpoint();
+        for (Endpoint store : PoolQueries.stores(state, storage)) {
+            try {
+                Optional<PieceHeader> header =
+                        peers.member(store).piece(job.pieceHeader().orElseThrow());
+                if (header.isPresent()) {
+                    return missing.contains(header.get().domain());
+                }
+            } catch (IOException e) {
+                LOG.debug(
+                        "Store {} gives no header of job {}: {}", store, job.id(), e.getMessage());
+            }
+        }
+        return true;
     }
 
     private boolean isListed(StateQueries lookup, JobRecord job, Site at) throws RemoteException {

@@ -13,9 +13,11 @@ import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.NodeSiteStatus;
 import io.holdfast.replication.site.RaftSiteRpcHandler;
 import io.holdfast.replication.site.SiteAckSender;
+import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.ReplicationWaitRules;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -48,8 +50,15 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     private final SiteSwitchSteps actions;
     private final RaftClusterStateStore log;
     private final NodeRpcClients peers;
+    private final ReportGate reportGate;
     private final Map<String, Long> acks = new ConcurrentHashMap<>();
     private final Supplier<SiteStateMachineDriver> controller;
+
+    /** Does what must precede a returned member's report; the member tries again if it throws. */
+    public interface ReportGate {
+        /** @param end the entry that completes the report */
+        void beforeAccepting(String member, CommandEntry end) throws IOException;
+    }
 
     public NodeSiteRpcHandler(
             RaftHost raft,
@@ -59,12 +68,14 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
             SiteSwitchSteps actions,
             RaftClusterStateStore log,
             NodeRpcClients peers,
-            Supplier<SiteStateMachineDriver> controller) {
+            Supplier<SiteStateMachineDriver> controller,
+            ReportGate reportGate) {
         super(raft, guard, sender, status);
         this.guard = guard;
         this.actions = actions;
         this.log = log;
         this.peers = peers;
+        this.reportGate = reportGate;
         this.controller = controller;
     }
 
@@ -158,6 +169,14 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
         } catch (IllegalStateException e) {
             throw new SubmitException.Unavailable("A lineage is just being opened here.", e);
         }
+    }
+
+    @Override
+    public void handOver(Epoch epoch, CommandEntry part) throws IOException {
+        if (part.command() instanceof StateCommand.ReportEnd) {
+            reportGate.beforeAccepting(PeerIdentity.current().id(), part);
+        }
+        super.handOver(epoch, part);
     }
 
     @Override

@@ -946,7 +946,8 @@ class JobRunnerTest {
                         HostHealthReport.NONE,
                         0);
         NodeSiteRpcHandler site =
-                new NodeSiteRpcHandler(raft, guard, null, () -> status, null, log, peers, null);
+                new NodeSiteRpcHandler(
+                        raft, guard, null, () -> status, null, log, peers, null, null);
         UUID lineage = UUID.randomUUID();
         assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
                 .hasMessageContaining("not arrived yet, among them 1 of client crit")

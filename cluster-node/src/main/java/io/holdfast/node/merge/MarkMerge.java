@@ -1,0 +1,91 @@
+package io.holdfast.node.merge;
+
+import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Resource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Adds a returned site's ransomware marks. No backup that is suspect or bad here becomes clean by it. Pure. */
+final class MarkMerge {
+    private MarkMerge() {}
+
+    static void merge(MergePlan plan, ReturnedResources returned, ClusterState theirs) {
+        BackupMarks.all(theirs)
+                .forEach(marks -> {
+                    Resource note = ((StateCommand.PutResource) marks.toCommand()).resource();
+                    Map<String, String> base =
+                            returned.base(note.id()).map(Resource::info).orElse(Map.of());
+                    List<BackupMarks.MarkedBackup> added =
+                            marks.entries().stream()
+                                    .filter(entry ->
+                                            !Objects.equals(
+                                                    base.get(entry.piece().toString()),
+                                                    note.info().get(entry.piece().toString())))
+                                    // Good marks first: a bad one settles the suspect backups up to
+                                    // the next of them.
+                                    .sorted(
+                                            Comparator.comparing(
+                                                    entry -> entry.mark() != BackupMark.GOOD))
+                                    .toList();
+                    BackupMarks ours = BackupMarks.of(plan.state(), marks.client());
+                    BackupMarks merged = ours;
+                    for (BackupMarks.MarkedBackup entry : added) {
+                        if (entry.mark() != BackupMark.GOOD || ours.isCleanAt(entry.timeMicros())) {
+                            merged = with(merged, entry, entry.piece(), entry.timeMicros());
+                        }
+                    }
+                    merged = withInherited(merged, added, marks, theirs);
+                    if (!merged.equals(ours)) {
+                        plan.add(
+                                merged.toCommand(),
+                                "Added marks on backups of client "
+                                        + ApiViewFactory.clientName(theirs, marks.client())
+                                        + ".");
+                    }
+                });
+    }
+
+    /** A mark applies to later backups, but a good mark set here says nothing about those that only the returned site had. */
+    private static BackupMarks withInherited(
+            BackupMarks ours,
+            List<BackupMarks.MarkedBackup> added,
+            BackupMarks marks,
+            ClusterState theirs) {
+        BackupMarks merged = ours;
+        for (JobRecord job : theirs.jobsOf(marks.client()).reversed()) {
+            if (job.isUnprotectedPiece() && job.isLiveBackup()) {
+                CatalogRecord row = job.row().orElseThrow();
+                long time = row.backupTimeMicros();
+                Optional<BackupMarks.MarkedBackup> inherited =
+                        marks.entries().reversed().stream()
+                                .filter(entry -> entry.timeMicros() <= time)
+                                .findFirst()
+                                .filter(entry ->
+                                        entry.mark() != BackupMark.GOOD && added.contains(entry));
+                if (inherited.isPresent()
+                        && merged.isCleanAt(time)
+                        && merged.on(row.piece()).isEmpty()) {
+                    merged = with(merged, inherited.get(), row.piece(), time);
+                }
+            }
+        }
+        return merged;
+    }
+
+    private static BackupMarks with(
+            BackupMarks marks, BackupMarks.MarkedBackup like, UUID piece, long timeMicros) {
+        return like.mark() == BackupMark.SUSPECT
+                ? marks.withSuspect(piece, timeMicros, like.reason())
+                : marks.withJudgement(piece, timeMicros, like.mark() == BackupMark.GOOD);
+    }
+}

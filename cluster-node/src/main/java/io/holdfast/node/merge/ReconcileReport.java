@@ -1,0 +1,174 @@
+package io.holdfast.node.merge;
+
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.node.view.ReturnedSiteViews;
+import io.holdfast.replication.ship.ShipStatus;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceDetector;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.DivergentJob;
+import io.holdfast.replication.state.DivergentResource;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Resource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The report of a site that has returned after a forced failover. Pure. */
+public final class ReconcileReport {
+    private ReconcileReport() {}
+
+    /**
+     * The whole report.
+     *
+     * @param stage how far the return is
+     * @param shown whether a job's piece may be shown as protected
+     */
+    public static ReconcileView view(
+            ClusterState state,
+            StateCommand.EpochChange forced,
+            String stage,
+            Predicate<JobRecord> shown,
+            ShipStatus.CatchUp catchUp) {
+        Optional<DivergenceReport> report = ReturnedSiteViews.report(state, forced);
+        List<UUID> aborted =
+                state.lossLedger().stream()
+                        .map(e -> e.job())
+                        .filter(id ->
+                                state.job(id).filter(j -> !j.state().isComplete()).isPresent())
+                        .toList();
+        List<UUID> unseen =
+                report.stream()
+                        .flatMap(r -> r.jobs().stream())
+                        .filter(j -> j.fate() == DivergentJob.Fate.ABORTED)
+                        .map(DivergentJob::job)
+                        .filter(id -> !aborted.contains(id))
+                        .toList();
+        return new ReconcileView(
+                stage,
+                forced.epoch().site().peer().word(),
+                forced.parentLineage().orElse(null),
+                forced.forkIndex(),
+                report.map(r -> List.copyOf(r.members())).orElse(List.of()),
+                state.jobs().stream()
+                        .filter(JobRecord::recovered)
+                        .flatMap(j -> j.row().stream().map(row -> merged(j, row, shown.test(j))))
+                        .toList(),
+                Stream.concat(aborted.stream(), unseen.stream()).toList(),
+                state.reports().stream()
+                        .filter(r -> r.isOpen() || report.filter(r::equals).isPresent())
+                        .flatMap(r -> settings(r, state))
+                        .toList(),
+                report.stream()
+                        .flatMap(r -> r.jobs().stream())
+                        .filter(j -> j.fate() == DivergentJob.Fate.CORRUPTION)
+                        .map(j ->
+                                new ReconcileView.Corrupt(
+                                        j.job(),
+                                        ApiViewFactory.clientName(state, j.client()),
+                                        j.theirs().map(Object::toString).orElse(""),
+                                        j.ours().map(Object::toString).orElse("")))
+                        .toList(),
+                state.reports().stream().anyMatch(DivergenceReport::isOpen),
+                report.flatMap(DivergenceReport::signature)
+                        .map(s ->
+                                new ReconcileView.Signature(
+                                        s.who(), Moment.of(s.timeMicros()), s.reason()))
+                        .orElse(null),
+                catchUp.bytesMissing(),
+                catchUp.bytesMoved(),
+                catchUp.framesMissing(),
+                catchUp.framesMoved(),
+                report.map(r -> MergePlan.notes(state, r.lineage())).orElse(List.of()));
+    }
+
+    private static ReconcileView.Merged merged(JobRecord job, CatalogRecord row, boolean shown) {
+        return new ReconcileView.Merged(
+                row.piece(),
+                job.id(),
+                row.client(),
+                row.clientName(),
+                row.dataPiece(),
+                Moment.of(row.backupTimeMicros()),
+                row.sizeBytes(),
+                shown ? Protection.DR_PROTECTED : Protection.UNPROTECTED);
+    }
+
+    private static Stream<ReconcileView.Setting> settings(
+            DivergenceReport report, ClusterState state) {
+        ReturnedResources returned = new ReturnedResources(report, state);
+        return report.resources().stream()
+                .map(item -> setting(new ReturnedChange(state, returned, item)));
+    }
+
+    /** One divergent resource, as it stands to what is here now. */
+    public static ReconcileView.Setting setting(ReturnedChange change) {
+        ClusterState state = change.state;
+        DivergentResource item = change.item;
+        DivergenceDetector.Kind kind = change.kind();
+        Optional<VersionedResource> ours = state.resource(item.id());
+        Optional<Resource> named = item.named().or(() -> ours.map(VersionedResource::resource));
+        return new ReconcileView.Setting(
+                item.id(),
+                named.map(Resource::name).orElse(item.id().toString()),
+                named.map(r -> r.type().word()).orElse(""),
+                kind.name(),
+                detail(item, ours.map(VersionedResource::resource), kind, change.needsPassphrase()),
+                view(item.base(), -1),
+                view(item.theirs(), -1),
+                ours.map(o -> Invitation.shown(o.resource(), o.version())).orElse(null));
+    }
+
+    private static @Nullable ResourceView view(Optional<Resource> resource, long version) {
+        return resource.map(r -> Invitation.shown(r, version)).orElse(null);
+    }
+
+    private static String detail(
+            DivergentResource item,
+            Optional<Resource> ours,
+            DivergenceDetector.Kind kind,
+            boolean needsPassphrase) {
+        String there = change(item.base(), item.theirs()) + " there";
+        String times = item.changes().size() > 1 ? " (" + item.changes().size() + " writes)" : "";
+        if (needsPassphrase) {
+            return there
+                    + times
+                    + "; backups with its key stay unprotected until: "
+                    + ReturnedChange.ADD_KEYS;
+        }
+        String here =
+                switch (kind) {
+                    case IDENTICAL -> ours.equals(item.theirs()) ? "the same here" : "merged here";
+                    case ADDITIVE -> "its name is free here";
+                    case OBSOLETE ->
+                            item.theirs().equals(item.base())
+                                    ? "nothing is left to apply"
+                                    : "deleted here since the failover";
+                    case CONFLICT ->
+                            ours.isEmpty()
+                                    ? "another resource has its name here"
+                                    : ours.equals(item.base())
+                                            ? "not changed here"
+                                            : change(item.base(), ours) + " here too";
+                };
+        return there + times + "; " + here;
+    }
+
+    private static String change(Optional<Resource> from, Optional<Resource> to) {
+        if (from.equals(to)) {
+            return "changed and changed back";
+        }
+        return from.isEmpty() ? "added" : to.isEmpty() ? "deleted" : "changed";
+    }
+}

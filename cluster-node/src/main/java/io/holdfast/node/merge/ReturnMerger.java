@@ -1,0 +1,104 @@
+package io.holdfast.node.merge;
+
+import io.grpc.Context;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.site.NodeSiteRpcHandler;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.LogEntryResult;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Carries out the {@link ProtectionMerge} on the leader, before it accepts a returned member's report. The member offers its backups
+ * only after that, and repeats the report until it is accepted. So a restart or a new leader resumes the merge, and a recorded report
+ * shows that it is done. It uses only commands and calls that older nodes know. Blocks; thread-safe.
+ */
+public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
+    private final Supplier<ClusterState> state;
+    private final Consumer<StateCommand> writer;
+    private final MemberStates members;
+    private final Predicate<DomainKeyResource> isSigned;
+
+    /** A long merge outlasts the member's call, whose repetition must then be quick. */
+    private final Set<LogEnd> merged = new HashSet<>();
+
+    /** Reads a returned member's cluster state. */
+    public interface MemberStates {
+        ClusterState read(String member, UUID lineage, Epoch epoch) throws IOException;
+    }
+
+    private record LogEnd(Epoch mergedIn, UUID lineage, long term, long index) {
+        static LogEnd of(Epoch epoch, DivergenceReport report) {
+            return new LogEnd(epoch, report.lineage(), report.lastTerm(), report.lastIndex());
+        }
+    }
+
+    public ReturnMerger(
+            Supplier<ClusterState> state,
+            Consumer<StateCommand> writer,
+            MemberStates members,
+            Predicate<DomainKeyResource> isSigned) {
+        this.state = state;
+        this.writer = writer;
+        this.members = members;
+        this.isSigned = isSigned;
+    }
+
+    /** Asks the members themselves, without the deadline of the call that is being served. */
+    public static MemberStates through(PeerMonitor peers, Supplier<Mbr> mbr) {
+        return (member, lineage, epoch) -> {
+            NodeAddress node =
+                    mbr.get()
+                            .node(member)
+                            .orElseThrow(() -> new IOException("The MBR lists no node " + member));
+            Context served = Context.ROOT.attach();
+            try {
+                return peers.client(node).readTail(lineage, epoch).materialize();
+            } finally {
+                Context.ROOT.detach(served);
+            }
+        };
+    }
+
+    @Override
+    public synchronized void beforeAccepting(String member, CommandEntry end) throws IOException {
+        ClusterState before = state.get();
+        LogEntryResult accepted = before.apply(end, 0);
+        if (accepted.reply() instanceof CommandReply.Refused refused) {
+            throw new SubmitException.Unavailable(refused.message() + " " + refused.next(), null);
+        }
+        before.reports().forEach(report -> merged.add(LogEnd.of(end.epoch(), report)));
+        for (DivergenceReport report : accepted.state().reports()) {
+            LogEnd logEnd = LogEnd.of(end.epoch(), report);
+            if (!merged.contains(logEnd)) {
+                ClusterState theirs = members.read(member, report.lineage(), end.epoch());
+                try {
+                    ProtectionMerge.plan(state.get(), theirs, report, isSigned).forEach(writer);
+                } catch (ApiException e) {
+                    throw new SubmitException.Unavailable(
+                            "The merge of holds and keys is repeated: "
+                                    + e.getMessage()
+                                    + " "
+                                    + e.next(),
+                            e);
+                }
+                merged.add(logEnd);
+            }
+        }
+    }
+}
