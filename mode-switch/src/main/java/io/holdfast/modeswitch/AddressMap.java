@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The resolver's input: the Replication rows and the clients' addresses. Immutable; lookups take constant time. */
 public final class AddressMap {
@@ -105,6 +106,18 @@ public final class AddressMap {
     /** The clients, in their order. */
     public List<ClientAddress> clients() {
         return clients;
+    }
+
+    /** The mapped local addresses that another mapping leads to. Only without such chains and cycles is rewriting idempotent. */
+    public List<Endpoint> chained() {
+        return Stream.concat(
+                        rows.stream().map(ReplicationResource::local),
+                        clients.stream()
+                                .filter(client -> client.dr().isPresent())
+                                .map(ClientAddress::local))
+                .filter(this::leadsTo)
+                .distinct()
+                .toList();
     }
 
     /** The row whose local endpoint is exactly this one. */

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.modeswitch.AddressMap.ClientAddress;
 import io.holdfast.modeswitch.AddressResolution.Refused;
 import io.holdfast.modeswitch.AddressResolution.Resolved;
-import io.holdfast.modeswitch.DrConfigCheck.ClientJobs;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.ReplicationResource;
@@ -150,24 +149,13 @@ class AddressResolverTest {
     }
 
     @Test
-    void checkRefusesCyclesAndWarnsOfWhatIsNotMapped() {
+    void findsTheAddressesOfACycle() {
         AddressMap cycle =
                 new AddressMap(
                         List.of(row("10.0.0.1", "10.0.0.2"), row("10.0.0.2", "10.0.0.1")),
                         List.of());
-        assertThat(DrConfigCheck.check(cycle, List.of()).refusals()).hasSize(2);
-        DrConfigCheck.Findings findings =
-                DrConfigCheck.check(
-                        SEED,
-                        List.of(
-                                new ClientJobs(
-                                        "crit",
-                                        true,
-                                        List.of(
-                                                Identifier.parse("10.10.11.22:3456?READ?/x"),
-                                                Identifier.parse("10.10.11.77:1?WRITE?/x")))));
-        assertThat(findings.refusals()).isEmpty();
-        assertThat(findings.warnings()).singleElement().asString().contains("10.10.11.77:1");
+        assertThat(cycle.chained()).hasSize(2);
+        assertThat(SEED.chained()).isEmpty();
     }
 
     /** Random tables that the check accepts, random identifiers over a small pool of addresses. */
@@ -177,7 +165,7 @@ class AddressResolverTest {
         for (long seed = 1; seed <= 4000; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
             AddressMap table = table(random);
-            if (!DrConfigCheck.check(table, List.of()).refusals().isEmpty()) {
+            if (!table.chained().isEmpty()) {
                 continue;
             }
             for (int i = 0; i < 10; i++) {

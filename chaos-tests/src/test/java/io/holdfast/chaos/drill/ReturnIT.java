@@ -49,6 +49,8 @@ class ReturnIT {
                     cluster.dr(23) + ":3456");
             holdfast.addReplication(both, cluster.dr(90));
             holdfast.addReplication(same, cluster.dr(92));
+            assertThat(holdfast.say("replication", "add", cluster.dr(92), same).err())
+                    .contains("mapped to another one");
             TreeDigest before = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();
             cluster.awaitStatus(s -> s.unprotectedPieces() == 0);

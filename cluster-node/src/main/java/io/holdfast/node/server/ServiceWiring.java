@@ -12,6 +12,7 @@ import io.holdfast.node.history.HistoryWriter;
 import io.holdfast.node.jobs.BackupResumer;
 import io.holdfast.node.jobs.GroupRestorer;
 import io.holdfast.node.rehearsal.RehearsalRunner;
+import io.holdfast.node.service.AddressChainCheck;
 import io.holdfast.node.service.AgentLivenessMonitor;
 import io.holdfast.node.service.AlertService;
 import io.holdfast.node.service.CertificateManager;
@@ -103,6 +104,7 @@ final class ServiceWiring {
                         () -> site.gc.facts().stream(),
                         () -> ApprovalGate.facts(log.state(), core.revocations, clock.instant()),
                         () -> OwnerHealthCollector.of(log.state(), clock.instant()),
+                        () -> AddressChainCheck.facts(log.state()),
                         sync::facts,
                         agents::facts,
                         jobs.roaming::facts,

@@ -130,6 +130,7 @@ final class ResourceService {
                                 AgentAddressCheck.NEXT);
                     });
         }
+        AddressChainCheck.require(log.state(), resource);
         return PendingDomainMoves.releaseWritten(log, List.of(write(resource, view.version())))
                 .getFirst();
     }
@@ -158,9 +159,12 @@ final class ResourceService {
     void requireAllowed(StateCommand command) {
         if (command instanceof StateCommand.PutResource put) {
             requireKeyRules(log.state(), put.resource());
+            AddressChainCheck.require(log.state(), put.resource());
         } else if (command instanceof StateCommand.DeleteResource delete) {
             requireNoPieces(delete.id());
-            stored(log.state(), delete.id()).filter(r -> r.type() == Resource.Type.DOMAIN_KEY).ifPresent(this::requireUnneededKey);
+            stored(log.state(), delete.id())
+                    .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
+                    .ifPresent(this::requireUnneededKey);
         }
     }
 
@@ -488,6 +492,7 @@ final class ResourceService {
                                             taken,
                                             AgentAddressCheck.NEXT)));
         }
+        AddressChainCheck.refusal(now, trial.state()).ifPresent(refused::add);
         return new Tried(trial.state(), refused);
     }
 }

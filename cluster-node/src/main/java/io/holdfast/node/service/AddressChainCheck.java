@@ -1,0 +1,88 @@
+package io.holdfast.node.service;
+
+import io.holdfast.modeswitch.AddressMap;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.view.HealthChecks;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Keeps chains and cycles out of the address map for DR. The state machine cannot refuse them, because older nodes accept them. Pure. */
+public final class AddressChainCheck {
+    private static final String LIST = "holdfast replication list";
+
+    private AddressChainCheck() {}
+
+    /** Refuses a change that makes a new chain. One that exists blocks no other write. */
+    static Optional<ForecastView.Refusal> refusal(ClusterState before, ClusterState after) {
+        List<Endpoint> existing = chained(before);
+        return chained(after).stream()
+                .filter(address -> !existing.contains(address))
+                .findFirst()
+                .map(address ->
+                        new ForecastView.Refusal(
+                                "address " + address,
+                                "Address "
+                                        + address
+                                        + " would be a DR address, and be mapped to another one",
+                                "Use each address either at local or at DR; see: " + LIST));
+    }
+
+    /** The same for one write. @throws ApiException REFUSED */
+    static void require(ClusterState state, Resource resource) {
+        if (resource.type() != Resource.Type.REPLICATION
+                && !resource.info().containsKey("drAddress")) {
+            return;
+        }
+        ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(state, Instant.EPOCH);
+        trial.take(
+                resource.name(),
+                new StateCommand.PutResource(resource, StateCommand.ANY_VERSION),
+                new ArrayList<>());
+        refusal(state, trial.state())
+                .ifPresent(refusal -> {
+                    throw new ApiException(
+                            ApiException.Kind.REFUSED,
+                            refusal.message() + "; nothing was changed",
+                            refusal.next());
+                });
+    }
+
+    /** Names the chains that exist. */
+    public static Stream<HealthChecks.Fact> facts(ClusterState state) {
+        return chained(state).stream()
+                .map(address ->
+                        new HealthChecks.Fact.Stated(
+                                new StatusView.Need(
+                                        "address-chain",
+                                        "address " + address,
+                                        "Address "
+                                                + address
+                                                + " is a DR address, and is mapped to another one: after a failover, jobs may dial the wrong machine. Remove one of the two mappings",
+                                        LIST)));
+    }
+
+    private static List<Endpoint> chained(ClusterState state) {
+        AddressMap all = state.addresses();
+        if (all.chained().isEmpty()) {
+            return List.of();
+        }
+        // A retired client's addresses are free.
+        return AddressMap.of(
+                        all.rows(),
+                        state.resources(Resource.Type.CLIENT).stream()
+                                .map(VersionedResource::asClient)
+                                .filter(client -> !client.retired())
+                                .toList())
+                .chained();
+    }
+}
