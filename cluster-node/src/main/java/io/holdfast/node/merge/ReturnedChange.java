@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.state.ClientNames;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceDetector;
 import io.holdfast.replication.state.DivergenceReport;
@@ -19,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One item of a returned site's report, and what {@code reconcile apply} makes of it. Immutable. */
@@ -124,6 +126,19 @@ public final class ReturnedChange {
             return former.isEmpty()
                     ? merged
                     : merged.withOptional(ClientNames.FORMER, String.join("\n", former));
+        }
+        if (own.type() == Resource.Type.OWNER_NOTE
+                && own.name().startsWith(MachinesInService.NAME)) {
+            // Without this site's confirmations, a replaced machine's backups would be the default
+            // again.
+            return FieldMerge.withInfo(
+                    merged,
+                    MachinesInService.CHANGES,
+                    Stream.of(own, merged)
+                            .flatMap(note ->
+                                    note.info().getOrDefault(MachinesInService.CHANGES, "").lines())
+                            .distinct()
+                            .collect(Collectors.joining("\n")));
         }
         String lock = own.info().get(PolicyResource.LOCK);
         return lock != null && ReferentialIntegrity.unlocks(own, theirs).isPresent()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceDetector;
@@ -19,6 +20,7 @@ import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
+import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -260,6 +262,21 @@ class ProtectionMergeTest {
                 .containsEntry("sourcePath", "/srv")
                 .containsEntry("owner", "bob");
         assertThat(applied.optional()).containsKey("clientSecret.2");
+    }
+
+    @Test
+    void applyingKeepsThisSitesConfirmationOfAMachine() {
+        SplitSites sites = SplitSites.after(local);
+        MachinesInService before = MachinesInService.of(local.state(), CRIT);
+        local.apply(before.with(List.of("/etc"), Site.DR, 1).toCommand());
+        sites.active().apply(before.with(List.of("/data"), Site.DR, 2).toCommand());
+
+        sites.apply(sites.merge().reports().getFirst().resources().getFirst().id());
+
+        assertThat(
+                        MachinesInService.of(sites.active().state(), CRIT)
+                                .unconfirmed(List.of("/etc", "/data"), Site.DR, 3))
+                .isEmpty();
     }
 
     private TestCluster addShop() {

@@ -36,9 +36,13 @@ import java.util.stream.Stream;
  */
 public record MachinesInService(
         UUID client, List<MachinesInService.Change> changes, Set<String> replicated, long version) {
-    private static final String NAME = "machines ";
+    /** Begins the name of the note. */
+    public static final String NAME = "machines ";
+
     private static final String REPLICATED = "replicated";
-    private static final String CHANGES = "changes";
+
+    /** The field of the note with the changes, one per line. */
+    public static final String CHANGES = "changes";
 
     /** A machine's entry into service for a source and all below it, in epoch microseconds. */
     public record Change(long fromMicros, Site machine, String source) {
