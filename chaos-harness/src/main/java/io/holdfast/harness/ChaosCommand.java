@@ -43,7 +43,8 @@ import picocli.CommandLine.ParameterException;
             "",
             "Example: ops/chaos --workload register --fault partition,kill --seed 7 --minutes 5",
             "         ops/chaos --suite matrix --layout witness --backend containers",
-            "         ops/chaos --soak 8h"
+            "         ops/chaos --soak 8h",
+            "         ops/chaos --workload lifecycle --help"
         })
 public final class ChaosCommand implements Callable<Integer> {
     /** A soak is checked in runs of this length, so that a history fits in memory and on a page. */
@@ -59,7 +60,8 @@ public final class ChaosCommand implements Callable<Integer> {
     @Option(
             names = "--workload",
             paramLabel = "NAME,...",
-            description = "Workloads that run together. Default: all.")
+            description =
+                    "Workloads that run together. Default: all but lifecycle, which runs alone and has its own --help.")
     private String workloads = "all";
 
     @Option(

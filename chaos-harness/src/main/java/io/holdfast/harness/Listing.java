@@ -15,7 +15,11 @@ final class Listing {
 
     static Map<String, Map<String, String>> json() {
         Map<String, Map<String, String>> options = new LinkedHashMap<>();
-        options.put("workload", describe(Workload.values(), Workload::description));
+        Map<String, String> workloads = describe(Workload.values(), Workload::description);
+        workloads.put(
+                "lifecycle",
+                "operations and disasters, judged by a model; runs alone, and has its own --help");
+        options.put("workload", workloads);
         options.put(
                 "fault",
                 describe(

@@ -1,0 +1,175 @@
+package io.holdfast.chaos.lifecycle;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Compares the cluster with the model. */
+final class Checks {
+    /** Lists and a store's copy of the cluster state may lag by seconds. */
+    private static final Duration LAG = Duration.ofSeconds(10);
+
+    private record Choice(List<Backup> history, ClientModel.Expected lastClean) {}
+
+    private final LifecycleRun run;
+    private final Map<Client, Choice> checked = new ConcurrentHashMap<>();
+
+    Checks(LifecycleRun run) {
+        this.run = run;
+    }
+
+    /** Checks that backups, holds and marks are still listed. */
+    void lists(List<LiveClient> clients) throws Exception {
+        Map<String, String> holds = run.cluster.holds();
+        Map<String, JsonNode> listed = new HashMap<>();
+        for (JsonNode row : run.commands.eventually("backups", "--limit", 1000, "--json").json()) {
+            listed.put(row.path("piece").asText(), row);
+        }
+        for (LiveClient live : clients) {
+            Model model = live.client.model;
+            for (Backup backup : live.client.kept()) {
+                String id = live.idOf(backup);
+                JsonNode row = listed.getOrDefault(id, MissingNode.getInstance());
+                String state = row.path("state").asText("not listed");
+                String subject = backup + ", " + id + ", ";
+                run.check(
+                        live,
+                        "kept",
+                        _ ->
+                                Commands.require(
+                                        Set.of("NORMAL", "RECOVERED_FROM_DIVERGENCE")
+                                                .contains(state),
+                                        subject + "is " + state));
+                if (model.knows(backup.hold)) {
+                    run.check(
+                            live,
+                            "held",
+                            _ ->
+                                    Commands.require(
+                                            holds.containsKey(id), subject + "has lost its hold"));
+                }
+                if (model.knows(backup.badMark)) {
+                    run.check(
+                            live,
+                            "marked",
+                            _ ->
+                                    Commands.require(
+                                            row.at("/optional/mark").asText().equals("bad"),
+                                            subject + "is no longer marked bad"));
+                }
+            }
+        }
+    }
+
+    /** Checks which backup a restore chooses. Unless {@code everything} is asked for, its options are tried only after a change. */
+    void choices(LiveClient live, boolean everything) throws Exception {
+        ClientModel client = live.client;
+        if (client.id.shipsWal()) {
+            live.awaitWal();
+            restore(live, "until-latest", client.latest(), live.latest());
+            return;
+        }
+        restore(live, "default", client.latest(), live.latest());
+        List<Backup> history = client.history();
+        Choice choice = new Choice(history, client.lastClean());
+        if (choice.equals(checked.put(client.id, choice)) && !everything) {
+            return;
+        }
+        if (client.wasAttacked() || history.getLast().unchecked || !client.isConfirmed()) {
+            restore(live, "last-clean", client.lastClean(), live.latest(), "--last-clean");
+        }
+        List<Backup> moments =
+                history.stream()
+                        .filter(backup ->
+                                client.at(backup).required()
+                                        && (!backup.confirmed
+                                                || !client.at(backup).equals(client.latest())))
+                        .toList();
+        if (!moments.isEmpty()) {
+            Backup moment = moments.get(run.step() % moments.size());
+            restore(live, "at", client.at(moment), live.latest(), "--at", live.timeOf(moment));
+        }
+    }
+
+    /** Restores each backup that must still exist. */
+    void keptBackups(LiveClient live) throws Exception {
+        for (Backup backup : live.client.kept()) {
+            restore(
+                    live,
+                    "by-id",
+                    new ClientModel.Expected(Set.of(backup.data), true),
+                    live.idOf(backup) + ":" + live.source(),
+                    backup.nameless
+                            ? List.of("--to", live.name(), run.cluster.passphrase())
+                            : List.of());
+        }
+    }
+
+    /** Repeats a restore that fails, since its agent may be reconnecting, but never one that gives wrong data. */
+    private void restore(
+            LiveClient live, String rule, ClientModel.Expected expected, Object... selection)
+            throws Exception {
+        if (run.hasViolated(live, rule)) {
+            return;
+        }
+        Optional<Path> restored =
+                Commands.retry(
+                        Commands.PATIENCE,
+                        () -> {
+                            Path target = live.emptyScratchFolder();
+                            Commands.Result result =
+                                    run.commands.attempt(
+                                            "restore",
+                                            List.of(selection),
+                                            "--target",
+                                            live.client.id.kind.target(target));
+                            if (expected.required()) {
+                                result.orFail();
+                            }
+                            return result.succeeded() ? Optional.of(target) : Optional.empty();
+                        });
+        if (restored.isPresent()) {
+            run.check(live, rule, _ -> live.requireData(restored.get(), expected.anyOf()));
+        }
+    }
+
+    /** Checks that DR's store alone gives the default backup by the present name, and warns of a bad one. */
+    void bareStore(LiveClient live) throws Exception {
+        run.cluster.awaitProtected();
+        ClientModel client = live.client;
+        run.check(
+                live,
+                "bare-store",
+                _ ->
+                        Commands.retry(
+                                LAG,
+                                () -> {
+                                    Path target = live.emptyScratchFolder();
+                                    Commands.Result result =
+                                            run.commands
+                                                    .withoutContext(
+                                                            "extract",
+                                                            live.latest(),
+                                                            "--store",
+                                                            run.cluster.launch.store(Site.DR.node),
+                                                            "--target",
+                                                            target,
+                                                            run.cluster.passphrase())
+                                                    .orFail();
+                                    live.requireData(target, client.latest().anyOf());
+                                    Commands.require(
+                                            client.newest().orElseThrow().badMark == null
+                                                    || (result.err() + result.out())
+                                                            .matches("(?si).*\\bbad\\b.*"),
+                                            "a backup that is marked bad is extracted without a warning");
+                                    return null;
+                                }));
+    }
+}

@@ -1,0 +1,42 @@
+package io.holdfast.chaos.lifecycle;
+
+import java.util.Locale;
+
+/** The clients that a sequence can name. */
+enum Client {
+    APP(SourceKind.FILES),
+    WEB(SourceKind.FILES),
+    LAPTOP(SourceKind.FILES),
+    DB(SourceKind.POSTGRES),
+    VM(SourceKind.DISK),
+    WIKI(SourceKind.SQLITE),
+    /** Absent at the start of a drawn sequence, so that it can be added at either site or both. */
+    SHOP(SourceKind.FILES);
+
+    final SourceKind kind;
+
+    Client(SourceKind kind) {
+        this.kind = kind;
+    }
+
+    boolean hasStandIn() {
+        return this == APP || this == DB;
+    }
+
+    boolean roams() {
+        return this == LAPTOP;
+    }
+
+    boolean hasFiles() {
+        return kind == SourceKind.FILES;
+    }
+
+    boolean shipsWal() {
+        return kind == SourceKind.POSTGRES;
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,318 @@
+package io.holdfast.chaos.lifecycle;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Joiner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The machines and agents of one client. Embedded agents share a file system, so of two machines
+ * with files only one runs, and its folder is moved to the source's path. Two database machines run
+ * side by side, each with its own server.
+ */
+final class LiveClient {
+    private static final Instant IMPORTS_BEFORE = Instant.parse("2024-01-01T00:00:00Z");
+
+    private record Stored(String id, Instant second) {}
+
+    final ClientModel client;
+    private final SourceKind kind;
+    private final LiveCluster cluster;
+    private final Commands commands;
+    private final Map<Backup, Stored> stored = new HashMap<>();
+    private String name;
+
+    /** The name at the last enrolment, which the agents' folders keep. */
+    private String enrolledAs;
+
+    private Instant nextBackup = Instant.EPOCH;
+    private @Nullable Instant unshippedCommit;
+
+    LiveClient(ClientModel client, LiveCluster cluster) {
+        this.client = client;
+        this.cluster = cluster;
+        kind = client.id.kind;
+        commands = cluster.commands;
+        name = client.id.toString();
+        enrolledAs = name;
+    }
+
+    String name() {
+        return name;
+    }
+
+    String idOf(Backup backup) {
+        return stored.get(backup).id();
+    }
+
+    Instant timeOf(Backup backup) {
+        return stored.get(backup).second();
+    }
+
+    String source() {
+        return kind.source(folder());
+    }
+
+    /** The words by which a restore asks for the newest data. */
+    List<String> latest() {
+        String what = name + ":" + source();
+        return client.id.shipsWal() ? List.of(what, "--until", "latest") : List.of(what);
+    }
+
+    private Path folder() {
+        return client.id.shipsWal()
+                ? folderOf(client.machine())
+                : cluster.folder.resolve(client.id.toString());
+    }
+
+    private Path folderOf(Site machine) {
+        return cluster.folder.resolve(client.id + "-" + machine);
+    }
+
+    Path emptyScratchFolder() throws IOException {
+        return empty(cluster.folder.resolve(client.id + "-scratch"));
+    }
+
+    private Path empty(Path folder) throws IOException {
+        Commands.delete(folder);
+        Files.createDirectory(folder);
+        if (client.id.shipsWal()) {
+            Commands.system("chown", "postgres", folder);
+        }
+        return folder;
+    }
+
+    void add() throws Exception {
+        uninstall();
+        empty(folder());
+        List<String> options =
+                new ArrayList<>(List.of("--address", cluster.newHost(Site.LOCAL) + ":3456"));
+        if (client.id.hasStandIn()) {
+            options.addAll(
+                    List.of("--critical", "--dr-address", cluster.newHost(Site.DR) + ":3456"));
+        }
+        if (client.id.roams()) {
+            options.add("--roaming");
+        }
+        if (client.id.shipsWal()) {
+            options.add("--ship-wal");
+        }
+        commands.must("client", "add", name, "--source", source(), options, cluster.passphrase());
+        if (client.id.shipsWal()) {
+            createDatabases();
+        }
+        if (client.id.hasStandIn()) {
+            kind.write(Files.createDirectories(folderOf(Site.DR)), Data.INITIAL);
+        }
+        startAgent(Site.LOCAL);
+    }
+
+    /** The stand-in's server is an old copy of the client's, as after a test of the runbook. */
+    private void createDatabases() throws IOException {
+        new Postgres(folderOf(Site.LOCAL)).create();
+        Commands.system("cp", "-a", folderOf(Site.LOCAL), folderOf(Site.DR));
+        for (Site machine : Site.values()) {
+            new Postgres(folderOf(machine)).start();
+            Path settings =
+                    Files.createDirectories(agentFolder(machine).resolve("data/databases"))
+                            .resolve("postgres.conf");
+            Files.writeString(
+                    settings,
+                    "socket = %s\nport = 5432\nscratch = %s\n"
+                            .formatted(folderOf(machine), folderOf(machine)));
+            Files.setPosixFilePermissions(settings, PosixFilePermissions.fromString("rw-------"));
+        }
+    }
+
+    void stopDatabases() throws IOException {
+        for (Site machine : Site.values()) {
+            new Postgres(folderOf(machine)).stop();
+        }
+    }
+
+    void rename(String next) throws Exception {
+        commands.eventually("client", "rename", name, next);
+        name = next;
+    }
+
+    void reinstall() throws Exception {
+        uninstall();
+        commands.must("client", "enrol", name, "--folder", cluster.passphrase());
+        enrolledAs = name;
+        startAgent(Site.LOCAL);
+    }
+
+    private void uninstall() throws Exception {
+        stopAgent(Site.LOCAL);
+        Commands.delete(agentFolder(Site.LOCAL));
+    }
+
+    private String agent(Site machine) {
+        return enrolledAs + "-" + machine;
+    }
+
+    private Path agentFolder(Site machine) {
+        return cluster.launch.programs().agentConfig(agent(machine)).getParent();
+    }
+
+    void startAgent(Site machine) throws IOException {
+        if (!cluster.processes.alive().contains("agent-" + agent(machine))) {
+            cluster.launch.agent(agent(machine));
+        }
+    }
+
+    void stopAgent(Site machine) throws Exception {
+        cluster.processes.discard(List.of("agent-" + agent(machine)));
+    }
+
+    /** Starts the machine that the client's name now refers to. */
+    void switchMachine() throws Exception {
+        Site machine = client.machine();
+        if (!client.id.shipsWal()) {
+            stopAgent(machine.other());
+            Files.move(folder(), folderOf(machine.other()));
+            Files.move(folderOf(machine), folder());
+        }
+        startAgent(machine);
+    }
+
+    void returnOldMachine() throws IOException {
+        if (client.id.shipsWal()) {
+            startAgent(Site.LOCAL);
+        }
+    }
+
+    /** Gives the machine the data that it has in the model. */
+    void write() throws IOException {
+        kind.write(folder(), client.data());
+        expectWal();
+    }
+
+    void writeAndBackUp(Backup backup) throws Exception {
+        write();
+        backUp(backup);
+    }
+
+    void backUp(Backup backup) throws Exception {
+        if (client.id.roams()) {
+            awaitConnected();
+        }
+        // --at tells backups apart only by the second.
+        Thread.sleep(Duration.between(Instant.now(), nextBackup));
+        JsonNode job = commands.eventually("backup", name, "--wait-for", "local", "--json").json();
+        Instant second =
+                Instant.parse(job.at("/started/iso").asText()).truncatedTo(ChronoUnit.SECONDS);
+        stored.put(backup, new Stored(job.path("piece").asText(), second));
+        nextBackup = second.plusSeconds(1);
+        expectWal();
+    }
+
+    /** The backup of a laptop that is away would be made up later, unknown to the model. */
+    private void awaitConnected() throws Exception {
+        Commands.retry(
+                Commands.PATIENCE,
+                () -> {
+                    Commands.require(
+                            commands.must("client", "list").out().contains("roaming, connected"),
+                            "its agent runs, and is not connected");
+                    return null;
+                });
+    }
+
+    private void expectWal() {
+        if (client.id.shipsWal() && client.isConfirmed()) {
+            unshippedCommit = Instant.now();
+        }
+    }
+
+    /** Waits until the RPO shown includes the last commit, at each site that runs. */
+    void awaitWal() throws Exception {
+        if (unshippedCommit == null) {
+            return;
+        }
+        String field = cluster.bothRun() ? "protectedSeconds" : "storedSeconds";
+        Commands.retry(
+                Commands.PATIENCE.multipliedBy(2),
+                () -> {
+                    long commitAgeMillis =
+                            Duration.between(unshippedCommit, Instant.now()).toMillis();
+                    JsonNode clients = commands.json("client", "list");
+                    JsonNode age = clients.findPath(field);
+                    Commands.require(
+                            age.isNumber() && age.asDouble() * 1000 < commitAgeMillis,
+                            "the last commit is not shipped: " + clients.findValues("wal"));
+                    return null;
+                });
+        unshippedCommit = null;
+    }
+
+    void importArchive(Backup backup) throws Exception {
+        Path files = emptyScratchFolder();
+        kind.write(files, backup.data);
+        Path archive = cluster.folder.resolve("import.tar");
+        Commands.system(
+                "tar",
+                "-cf",
+                archive,
+                "-C",
+                files,
+                "--transform",
+                "s,^\\.," + source().substring(1) + ",",
+                ".");
+        Instant time = IMPORTS_BEFORE.minus(Duration.ofDays(backup.made.number()));
+        commands.must(
+                "import", "tar", archive, "--client", name, "--time", time, cluster.passphrase());
+        for (JsonNode listed : commands.json("backups", "--client", name, "--limit", 1000)) {
+            if (Instant.parse(listed.at("/backupTime/iso").asText()).equals(time)) {
+                stored.put(backup, new Stored(listed.path("piece").asText(), time));
+            }
+        }
+        Commands.require(stored.containsKey(backup), "no backup of " + time + " is listed");
+    }
+
+    void restoreInPlace() throws Exception {
+        Postgres server = new Postgres(folder());
+        if (client.id.shipsWal()) {
+            server.stop();
+            Commands.delete(server.data());
+        }
+        commands.eventually(
+                "restore",
+                latest(),
+                "--target",
+                kind.target(folder()),
+                client.id.hasFiles() ? List.of("--overwrite", "changed") : List.of());
+        requireData(folder(), Set.of(client.data()));
+        if (client.id.shipsWal()) {
+            server.start();
+        }
+    }
+
+    void requireData(Path restored, Set<Data> anyOf) throws IOException {
+        String contents = kind.read(restored);
+        Predicate<Data> matches = data -> kind.contents(data).equals(contents);
+        if (anyOf.stream().noneMatch(matches)) {
+            throw new AssertionError(
+                    "expected %s, but got %s"
+                            .formatted(
+                                    anyOf.isEmpty() ? "a refusal" : Joiner.on(" or ").join(anyOf),
+                                    client.versions().stream()
+                                            .filter(matches)
+                                            .findFirst()
+                                            .map(Data::toString)
+                                            .orElse("data of no backup")));
+        }
+    }
+}

@@ -1,0 +1,296 @@
+package io.holdfast.chaos.lifecycle;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.holdfast.chaos.cluster.ClusterProcesses;
+import io.holdfast.chaos.kit.EmbeddedLauncher;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The two nodes of a run on the test kit, and what the runbooks do to them. */
+final class LiveCluster implements AutoCloseable {
+    static final String POLICY = "keep-35-days";
+    private static final Duration SITE_PATIENCE = Duration.ofMinutes(2);
+
+    final Path folder;
+    final Commands commands;
+    final ClusterProcesses processes;
+    final EmbeddedLauncher launch;
+    private final Path home;
+
+    /** Files with the passphrases that were set, oldest first. */
+    private final List<Path> passphrases = new ArrayList<>();
+
+    private Path passphrase;
+    private int lastHost = 1;
+
+    LiveCluster(Path results) throws IOException {
+        folder = Files.createTempDirectory("holdfast-lifecycle-");
+        // PostgreSQL's user must reach its folders.
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
+        home = folder.resolve("cluster");
+        processes = new ClusterProcesses(results.resolve("logs"), this::deleteFolder);
+        launch = new EmbeddedLauncher(processes, home);
+        commands =
+                new Commands(
+                        home.resolve("operator/context.json"), results.resolve("commands.log"));
+    }
+
+    void start() throws Exception {
+        passphrase = writePassphrase("initial");
+        commands.withoutContext(
+                        "init",
+                        home,
+                        "--name",
+                        "lifecycle",
+                        "--profile",
+                        "p2-small",
+                        "--local",
+                        newHost(Site.LOCAL),
+                        "--dr",
+                        newHost(Site.DR),
+                        passphrase())
+                .orFail();
+        for (Site site : Site.values()) {
+            Files.writeString(
+                    launch.programs().serverConfig(site.node),
+                    "\ncollection: {graceSeconds: 2, everySeconds: 15, undeleteSeconds: 0}\n",
+                    StandardOpenOption.APPEND);
+            launch.server(site.node);
+        }
+        awaitProtected();
+        commands.eventually("retention", "set", POLICY, "last " + ClientModel.KEEP_LAST, "--yes");
+        // Only steps may start backups.
+        int farMonth = LocalDate.now(ZoneOffset.UTC).plusMonths(6).getMonthValue();
+        commands.must("schedule", "set", "nightly", "--cron", "0 0 1 " + farMonth + " *", "--yes");
+        // If a failover loses the very first change, the operator needs a new folder.
+        changePassphrase("key", "passwd");
+        Files.copy(node(Site.LOCAL).resolve("mbr.json"), folder.resolve("first-mbr.json"));
+    }
+
+    String newHost(Site site) {
+        return site.host(++lastHost);
+    }
+
+    /** The option that gives the current passphrase. */
+    List<Object> passphrase() {
+        return List.of("--passphrase-file", passphrase);
+    }
+
+    private Path writePassphrase(String name) throws IOException {
+        return Files.writeString(folder.resolve(name), "correct horse battery " + name + "\n");
+    }
+
+    /** Returns false if the command was refused, as it may be while a site is away. */
+    boolean changeKeys(Object... words) throws IOException {
+        Commands.Result result = commands.attempt(List.of(words), passphrase());
+        if (result.exit() == Commands.REFUSED && !bothRun()) {
+            return false;
+        }
+        result.orFail();
+        return true;
+    }
+
+    void changePassphrase(Object... words) throws IOException {
+        Path next = writePassphrase("passphrase" + passphrases.size());
+        if (changeKeys(List.of(words), "--new-passphrase-file", next)) {
+            passphrases.add(next);
+            passphrase = next;
+        }
+    }
+
+    /** A failover loses an unprotected change of the passphrase, and a return may bring it back. */
+    private void findPassphrase() throws IOException {
+        for (Path candidate : passphrases.reversed()) {
+            passphrase = candidate;
+            if (commands.attempt("key", "check", passphrase()).exit() == 0) {
+                return;
+            }
+        }
+        throw new AssertionError("'holdfast key check' accepts none of the passphrases");
+    }
+
+    /** The ids of the holds in force, by the ids of their backups. */
+    Map<String, String> holds() throws Exception {
+        Map<String, String> holds = new HashMap<>();
+        for (JsonNode hold : commands.eventually("hold", "list", "--json").json()) {
+            if (!hold.hasNonNull("until")) {
+                holds.put(hold.path("piece").asText(), hold.path("id").asText());
+            }
+        }
+        return holds;
+    }
+
+    boolean bothRun() {
+        return processes.isAlive(Site.LOCAL.node) && processes.isAlive(Site.DR.node);
+    }
+
+    void awaitProtected() throws Exception {
+        await(
+                "status",
+                Map.of(
+                        "role",
+                        "ACTIVE",
+                        "replication",
+                        "SYNC",
+                        "level",
+                        "PROTECTED",
+                        "unprotectedPieces",
+                        "0"));
+    }
+
+    private JsonNode await(String command, Map<String, String> fields) throws Exception {
+        return Commands.retry(
+                SITE_PATIENCE,
+                () -> {
+                    JsonNode answer = commands.json(command);
+                    fields.forEach((field, value) ->
+                            Commands.require(
+                                    answer.path(field).asText().equals(value),
+                                    "'holdfast %s' still has %s %s, not %s. %s"
+                                            .formatted(
+                                                    command,
+                                                    field,
+                                                    answer.path(field),
+                                                    value,
+                                                    answer.path("needs"))));
+                    return answer;
+                });
+    }
+
+    void stop(Site site) throws Exception {
+        processes.kill(List.of(site.node));
+    }
+
+    void split() throws Exception {
+        stop(Site.DR);
+        await("status", Map.of("replication", "ASYNC"));
+    }
+
+    void rejoin(Site site) throws Exception {
+        launch.server(site.node);
+        awaitProtected();
+    }
+
+    void failOver() throws Exception {
+        if (!processes.isAlive(Site.DR.node)) {
+            launch.server(Site.DR.node);
+        }
+        await("status", Map.of("role", "STANDBY"));
+        commands.eventually("failover", "--force", "--yes", "--reason", "site lost");
+        await("status", Map.of("role", "ACTIVE"));
+        findPassphrase();
+    }
+
+    /** Applies each change of the returned site that the cluster does not refuse. */
+    void reconcile() throws Exception {
+        if (await("reconcile", Map.of("state", "DONE")).path("needsSignature").asBoolean()) {
+            apply("--additive");
+            for (JsonNode setting : commands.json("reconcile").path("settings")) {
+                if (Set.of("ADDITIVE", "CONFLICT")
+                        .contains(setting.path("classification").asText())) {
+                    apply(setting.path("item").asText());
+                }
+            }
+            commands.must("reconcile", "sign", "--yes", "--reason", "reviewed");
+        }
+        findPassphrase();
+    }
+
+    private void apply(String item) throws IOException {
+        Commands.Result result = commands.attempt("reconcile", "apply", item);
+        if (result.exit() != Commands.REFUSED) {
+            result.orFail();
+        }
+    }
+
+    void failBack() throws Exception {
+        commands.eventually("switchover", "--to", Site.LOCAL, "--drain", "2s", "--yes");
+        awaitProtected();
+    }
+
+    void move(Site site) throws Exception {
+        awaitProtected();
+        stop(site);
+        commands.withoutContext(
+                        "node",
+                        "move",
+                        site.node,
+                        "--host",
+                        newHost(site),
+                        "--dir",
+                        home,
+                        passphrase())
+                .orFail();
+        rejoin(site);
+    }
+
+    /** An outdated MBR may be refused; the store's own is then used. */
+    void recover(boolean withFirstMbr) throws Exception {
+        processes.kill(List.of(Site.LOCAL.node, Site.DR.node));
+        Path store = launch.store(Site.LOCAL.node);
+        Commands.delete(node(Site.LOCAL));
+        Files.createDirectories(store.getParent());
+        Files.move(launch.store(Site.DR.node), store);
+        for (String lost : List.of("nodes/" + Site.DR.node, "operator", "ca", "resources.json")) {
+            Commands.delete(home.resolve(lost));
+        }
+        if (!withFirstMbr
+                || !recoverNode(
+                                Site.LOCAL,
+                                "--mbr",
+                                folder.resolve("first-mbr.json"),
+                                "--passphrase-file",
+                                passphrases.getFirst())
+                        .succeeded()) {
+            recoverNode(Site.LOCAL, "--store", store, passphrase()).orFail();
+        }
+        launch.server(Site.LOCAL.node);
+        await("status", Map.of("role", "ACTIVE", "leader", Site.LOCAL.node));
+        Commands.retry(
+                Commands.PATIENCE,
+                () ->
+                        recoverNode(
+                                        Site.DR,
+                                        "--mbr",
+                                        node(Site.LOCAL).resolve("mbr.json"),
+                                        passphrase())
+                                .orFail());
+        rejoin(Site.DR);
+    }
+
+    private Commands.Result recoverNode(Site site, Object... options) throws IOException {
+        return commands.withoutContext(
+                "recover", "--node", site.node, "--dir", home, "--yes", List.of(options));
+    }
+
+    private Path node(Site site) {
+        return launch.programs().serverConfig(site.node).getParent();
+    }
+
+    @Override
+    public void close() {
+        processes.close();
+        deleteFolder();
+    }
+
+    /** After Ctrl-C this also ends PostgreSQL, which stops within a minute of losing its folder. */
+    private void deleteFolder() {
+        try {
+            Commands.delete(folder);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,465 @@
+package io.holdfast.chaos.lifecycle;
+
+import static io.holdfast.chaos.lifecycle.Operation.disaster;
+import static io.holdfast.chaos.lifecycle.Operation.onClient;
+import static io.holdfast.chaos.lifecycle.Operation.onCluster;
+
+import io.holdfast.chaos.lifecycle.Model.Phase;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Every operation: when it is possible, its effect on the model, and its commands. */
+final class Operations {
+    static final List<Operation> ALL =
+            Stream.of(data(), protection(), clients(), keys(), sites())
+                    .flatMap(List::stream)
+                    .toList();
+
+    private Operations() {}
+
+    static Operation named(String name) {
+        return ALL.stream()
+                .filter(operation -> operation.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IllegalArgumentException(
+                                "'"
+                                        + name
+                                        + "' is no operation; choose from "
+                                        + ALL.stream().map(Operation::name).toList()));
+    }
+
+    private static List<Operation> data() {
+        return List.of(
+                onClient(
+                        "write",
+                        8,
+                        "add a file, row or block",
+                        ClientModel::isUp,
+                        client -> {
+                            client.write();
+                            return run -> run.live(client).write();
+                        }),
+                onClient(
+                        "backup",
+                        12,
+                        "write, and back up",
+                        ClientModel::isUp,
+                        client -> {
+                            client.write();
+                            Backup backup = client.backUp();
+                            return run -> run.live(client).writeAndBackUp(backup);
+                        }),
+                onCluster(
+                        "backup-all",
+                        6,
+                        "back up every client that runs",
+                        _ -> true,
+                        model -> {
+                            Map<ClientModel, Backup> backups =
+                                    model.clients().stream()
+                                            .filter(ClientModel::isUp)
+                                            .collect(
+                                                    Collectors.toMap(
+                                                            client -> client, ClientModel::backUp));
+                            return run ->
+                                    run.forEach(
+                                            backups.keySet(),
+                                            "backup",
+                                            live -> live.backUp(backups.get(live.client)));
+                        }),
+                onClient(
+                        "encrypt",
+                        4,
+                        "encrypt the documents as ransomware does, and back up",
+                        client ->
+                                client.isUp() && client.id.hasFiles() && !client.data().encrypted(),
+                        client -> {
+                            client.rewriteDocuments(true);
+                            Backup backup = client.backUp();
+                            return run -> run.live(client).writeAndBackUp(backup);
+                        }),
+                onClient(
+                        "clean-up",
+                        3,
+                        "replace encrypted documents, back up, and mark that good",
+                        client ->
+                                client.isUp() && client.isConfirmed() && client.data().encrypted(),
+                        client -> {
+                            client.rewriteDocuments(false);
+                            Backup backup = client.backUp();
+                            backup.goodMark = client.model.newFact();
+                            return run -> {
+                                run.live(client).writeAndBackUp(backup);
+                                run.commands.must(
+                                        "mark",
+                                        run.live(client).idOf(backup),
+                                        "good",
+                                        "--reason",
+                                        "cleaned");
+                            };
+                        }),
+                onClient(
+                        "import",
+                        2,
+                        "import an old tar archive",
+                        client -> client.exists() && client.id.hasFiles(),
+                        client -> {
+                            Backup backup = client.importArchive();
+                            return run -> run.live(client).importArchive(backup);
+                        }),
+                onClient(
+                        "extract",
+                        4,
+                        "read the newest backup from DR's bare store",
+                        client -> client.exists() && client.id.hasFiles() && client.model.inSync(),
+                        client -> run -> run.checks.bareStore(run.live(client))));
+    }
+
+    private static List<Operation> protection() {
+        return List.of(
+                onBackup(
+                        "mark-bad",
+                        3,
+                        "mark the newest backup bad",
+                        (client, backup) ->
+                                client.newest().equals(Optional.of(backup))
+                                        && backup.badMark == null
+                                        && backup.goodMark == null,
+                        (client, backup) -> {
+                            backup.badMark = client.model.newFact();
+                            return run ->
+                                    run.commands.must("mark", run.live(client).idOf(backup), "bad");
+                        }),
+                onBackup(
+                        "hold",
+                        5,
+                        "place a legal hold on the newest backup without one",
+                        (_, backup) -> backup.hold == null,
+                        (client, backup) -> {
+                            backup.hold = client.model.newFact();
+                            return run ->
+                                    run.commands.must(
+                                            "hold",
+                                            "add",
+                                            "--piece",
+                                            run.live(client).idOf(backup),
+                                            "--reason",
+                                            "lawsuit");
+                        }),
+                onBackup(
+                        "release",
+                        1,
+                        "release a hold",
+                        (client, backup) -> client.model.inSync() && backup.hold != null,
+                        (client, backup) -> {
+                            backup.hold = null;
+                            return run ->
+                                    run.commands.must(
+                                            "hold",
+                                            "release",
+                                            run.cluster.holds().get(run.live(client).idOf(backup)),
+                                            "--yes");
+                        }),
+                onBackup(
+                        "expire",
+                        2,
+                        "expire a backup other than the newest",
+                        (client, backup) ->
+                                client.model.inSync()
+                                        && !client.wasAttacked()
+                                        && !client.newest().equals(Optional.of(backup))
+                                        && backup.hold == null
+                                        && client.model.lock == null,
+                        (client, backup) -> {
+                            backup.expired = true;
+                            return run ->
+                                    run.commands.must(
+                                            "expire", run.live(client).idOf(backup), "--yes");
+                        }),
+                onCluster(
+                        "lock",
+                        1,
+                        "lock all later backups",
+                        model -> model.lock == null,
+                        model -> {
+                            model.lock = model.newFact();
+                            return run ->
+                                    run.commands.must(
+                                            "policy",
+                                            "set",
+                                            LiveCluster.POLICY,
+                                            "--lock",
+                                            "P30D",
+                                            "--yes");
+                        }),
+                onCluster(
+                        "collect",
+                        2,
+                        "collect garbage",
+                        Model::inSync,
+                        _ -> run -> run.commands.eventually("gc")));
+    }
+
+    private static List<Operation> clients() {
+        return List.of(
+                onClient(
+                        "add",
+                        4,
+                        "add a client that the active site does not know, and back it up",
+                        client ->
+                                !client.exists()
+                                        && (client.model.is(Phase.NORMAL)
+                                                || client.id == Client.SHOP),
+                        client -> {
+                            client.add();
+                            Backup backup = client.backUp();
+                            return run -> {
+                                run.live(client).add();
+                                run.live(client).writeAndBackUp(backup);
+                            };
+                        }),
+                onClient(
+                        "rename",
+                        2,
+                        "rename the client",
+                        client ->
+                                client.exists()
+                                        && !client.id.shipsWal()
+                                        && !client.model.is(Phase.SPLIT),
+                        client -> {
+                            String name = client.id + "-" + client.model.nextNumber();
+                            return run -> run.live(client).rename(name);
+                        }),
+                onClient(
+                        "exclude",
+                        3,
+                        "change a setting that affects no data",
+                        client -> client.exists() && client.id.hasFiles(),
+                        client -> {
+                            String pattern = "*.tmp" + client.model.nextNumber();
+                            return run ->
+                                    run.commands.must(
+                                            "client",
+                                            "set",
+                                            run.live(client).name(),
+                                            "--exclude",
+                                            pattern,
+                                            "--yes");
+                        }),
+                onClient(
+                        "off",
+                        2,
+                        "stop the agent",
+                        client -> client.isUp() && !client.id.hasStandIn(),
+                        client -> {
+                            client.running = false;
+                            return run -> run.live(client).stopAgent(Site.LOCAL);
+                        }),
+                onClient(
+                        "on",
+                        6,
+                        "start the agent again",
+                        client -> client.exists() && !client.running,
+                        client -> {
+                            client.running = true;
+                            return run -> run.live(client).startAgent(Site.LOCAL);
+                        }),
+                onClient(
+                        "restore",
+                        14,
+                        "restore in place on a machine that has taken over, and back up",
+                        Operations::awaitsConfirmation,
+                        client -> {
+                            client.restoreInPlace();
+                            Backup backup = client.backUp();
+                            return run -> {
+                                run.live(client).restoreInPlace();
+                                run.live(client).backUp(backup);
+                            };
+                        }),
+                onClient(
+                        "confirm",
+                        2,
+                        "confirm a machine that has taken over, and back up",
+                        Operations::awaitsConfirmation,
+                        client -> {
+                            client.confirm();
+                            Backup backup = client.backUp();
+                            return run -> {
+                                run.commands.must(
+                                        "client",
+                                        "confirm",
+                                        run.live(client).name(),
+                                        "--no-backup");
+                                run.live(client).backUp(backup);
+                            };
+                        }));
+    }
+
+    private static List<Operation> keys() {
+        return List.of(
+                onClient(
+                        "enrol",
+                        3,
+                        "reinstall the machine, and enrol it again",
+                        client ->
+                                client.isUp()
+                                        && !client.id.hasStandIn()
+                                        && !client.model.is(Phase.SPLIT),
+                        client -> {
+                            client.changeKeys();
+                            return run -> run.live(client).reinstall();
+                        }),
+                onClient(
+                        "private",
+                        3,
+                        "move the client to a dedup domain of its own",
+                        client -> client.exists() && !client.privateDomain,
+                        client -> {
+                            client.privateDomain = true;
+                            client.changeKeys();
+                            return run ->
+                                    run.cluster.changeKeys(
+                                            "client",
+                                            "set",
+                                            run.live(client).name(),
+                                            "--private",
+                                            "--yes");
+                        }),
+                onCluster(
+                        "passwd",
+                        1,
+                        "change the passphrase",
+                        _ -> true,
+                        _ -> run -> run.cluster.changePassphrase("key", "passwd")),
+                onCluster(
+                        "rotate",
+                        4,
+                        "rotate the keys, with --keep-ca while a site is away",
+                        _ -> true,
+                        model -> {
+                            model.clients().forEach(ClientModel::changeKeys);
+                            List<String> options =
+                                    model.inSync() ? List.of() : List.of("--keep-ca");
+                            return run ->
+                                    run.cluster.changePassphrase("key", "rotate", "--yes", options);
+                        }));
+    }
+
+    private static List<Operation> sites() {
+        return List.of(
+                // A laptop that is off while all nodes move must be given their addresses by hand.
+                onCluster(
+                        "move",
+                        1,
+                        "give the passive node another address",
+                        model ->
+                                model.inSync()
+                                        && model.clients().stream()
+                                                .allMatch(client ->
+                                                        client.running || !client.id.roams()),
+                        model -> {
+                            model.nodeMoved = true;
+                            return run -> run.cluster.move(model.active().other());
+                        }),
+                onCluster(
+                        "split",
+                        12,
+                        "stop DR, so that only local learns of the next steps",
+                        model -> model.is(Phase.NORMAL),
+                        model -> {
+                            model.enter(Phase.SPLIT);
+                            return run -> {
+                                run.awaitStored();
+                                run.cluster.split();
+                            };
+                        }),
+                onCluster(
+                        "heal",
+                        2,
+                        "end a split without a failover",
+                        model -> model.is(Phase.SPLIT),
+                        model -> {
+                            model.enter(Phase.NORMAL);
+                            return run -> run.cluster.rejoin(Site.DR);
+                        }),
+                disaster(
+                        "failover",
+                        8,
+                        "lose local with the clients that have stand-ins, and fail over",
+                        model -> model.active() == Site.LOCAL,
+                        Phase.FAILED_OVER,
+                        run -> {
+                            run.forEachWithStandIn(live -> live.stopAgent(Site.LOCAL));
+                            run.cluster.stop(Site.LOCAL);
+                            run.forEachWithStandIn(LiveClient::switchMachine);
+                            run.cluster.failOver();
+                        }),
+                disaster(
+                        "return",
+                        14,
+                        "start local again, apply its changes, and sign the report",
+                        model -> model.is(Phase.FAILED_OVER),
+                        Phase.RETURNED,
+                        run -> {
+                            run.forEachWithStandIn(LiveClient::returnOldMachine);
+                            run.cluster.rejoin(Site.LOCAL);
+                            run.cluster.reconcile();
+                        }),
+                disaster(
+                        "failback",
+                        18,
+                        "switch over to local",
+                        model -> model.is(Phase.RETURNED),
+                        Phase.NORMAL,
+                        run -> {
+                            run.forEachWithStandIn(LiveClient::switchMachine);
+                            run.cluster.failBack();
+                        }),
+                disaster(
+                        "recover",
+                        2,
+                        "lose both nodes, and recover them from DR's store",
+                        model -> model.is(Phase.NORMAL),
+                        Phase.NORMAL,
+                        run -> run.cluster.recover(false)),
+                disaster(
+                        "recover-old",
+                        2,
+                        "recover with the MBR and passphrase of the first day",
+                        model -> model.is(Phase.NORMAL) && !model.nodeMoved,
+                        Phase.NORMAL,
+                        run -> run.cluster.recover(true)));
+    }
+
+    private static boolean awaitsConfirmation(ClientModel client) {
+        return client.isUp() && !client.isConfirmed() && !client.model.is(Phase.SPLIT);
+    }
+
+    /** An operation on the newest of a client's kept backups that fits. */
+    private static Operation onBackup(
+            String name,
+            int weight,
+            String description,
+            BiPredicate<ClientModel, Backup> fits,
+            BiFunction<ClientModel, Backup, Operation.Action> effect) {
+        Function<ClientModel, Optional<Backup>> target =
+                client ->
+                        client.kept().reversed().stream()
+                                .filter(backup -> !backup.nameless && fits.test(client, backup))
+                                .findFirst();
+        return onClient(
+                name,
+                weight,
+                description,
+                client -> target.apply(client).isPresent(),
+                client -> effect.apply(client, target.apply(client).orElseThrow()));
+    }
+}

@@ -1,0 +1,70 @@
+package io.holdfast.chaos.lifecycle;
+
+import com.google.common.io.MoreFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Collections;
+import java.util.List;
+
+/** A server of Debian's PostgreSQL whose data and only socket are in this folder. */
+record Postgres(Path folder) {
+    private static final Path VERSIONS = Path.of("/usr/lib/postgresql");
+
+    Path data() {
+        return folder.resolve("data");
+    }
+
+    void create() throws IOException {
+        run("initdb", "-N", "-A", "trust", "--locale=C", "--wal-segsize=1", data());
+        Files.writeString(
+                data().resolve("postgresql.conf"),
+                "listen_addresses = ''\nfsync = off\nshared_buffers = 8MB\nmax_slot_wal_keep_size = 1GB\n",
+                StandardOpenOption.APPEND);
+    }
+
+    void start() throws IOException {
+        run(
+                "pg_ctl",
+                "start",
+                "-D",
+                data(),
+                "-l",
+                folder.resolve("log"),
+                "-o",
+                "-h '' -p 5432 -k " + folder);
+    }
+
+    void stop() throws IOException {
+        if (Files.exists(data().resolve("postmaster.pid"))) {
+            run("pg_ctl", "stop", "-D", data(), "-m", "immediate");
+        }
+    }
+
+    String sql(String statement) throws IOException {
+        return run("psql", "-XqAt", "-h", folder, "-p", 5432, "-c", statement);
+    }
+
+    /** Starts the server for one query. */
+    String queryStopped(String query) throws IOException {
+        start();
+        try {
+            return sql(query);
+        } finally {
+            stop();
+        }
+    }
+
+    private static String run(String program, Object... arguments) throws IOException {
+        Path bin = Collections.max(MoreFiles.listFiles(VERSIONS)).resolve("bin");
+        return Commands.system(
+                "setpriv",
+                "--reuid=postgres",
+                "--regid=postgres",
+                "--init-groups",
+                "--reset-env",
+                bin.resolve(program),
+                List.of(arguments));
+    }
+}

@@ -1,0 +1,156 @@
+package io.holdfast.chaos.lifecycle;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.common.base.Joiner;
+import com.google.common.io.MoreFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** How each kind of source keeps {@link Data} in a folder. */
+enum SourceKind {
+    FILES {
+        @Override
+        String source(Path folder) {
+            return folder.toString();
+        }
+
+        @Override
+        void write(Path folder, Data data) throws IOException {
+            for (Map.Entry<String, String> entry : files(data).entrySet()) {
+                Path file = folder.resolve(entry.getKey());
+                if (!Files.exists(file)
+                        || !Files.readString(file, ISO_8859_1).equals(entry.getValue())) {
+                    Files.writeString(file, entry.getValue(), ISO_8859_1);
+                }
+            }
+        }
+
+        @Override
+        String read(Path folder) throws IOException {
+            Map<String, String> found = new TreeMap<>();
+            for (Path file : MoreFiles.listFiles(folder)) {
+                found.put(file.getFileName().toString(), Files.readString(file, ISO_8859_1));
+            }
+            return found.toString();
+        }
+
+        @Override
+        String contents(Data data) {
+            return files(data).toString();
+        }
+    },
+    DISK {
+        @Override
+        String source(Path folder) {
+            return "disk://" + folder.resolve("disk.raw");
+        }
+
+        @Override
+        void write(Path folder, Data data) throws IOException {
+            Files.writeString(folder.resolve("disk.raw"), contents(data), ISO_8859_1);
+        }
+
+        @Override
+        String read(Path folder) throws IOException {
+            return Files.readString(folder.resolve("disk.raw"), ISO_8859_1);
+        }
+
+        @Override
+        String contents(Data data) {
+            return data.writes().stream()
+                    .map(SourceKind::randomBlock)
+                    .collect(Collectors.joining());
+        }
+    },
+    SQLITE {
+        @Override
+        String source(Path folder) {
+            return "sqlite://" + folder.resolve("wiki.db");
+        }
+
+        @Override
+        void write(Path folder, Data data) throws IOException {
+            Commands.system("sqlite3", folder.resolve("wiki.db"), insert(data));
+        }
+
+        @Override
+        String read(Path folder) throws IOException {
+            return Commands.system("sqlite3", folder.resolve("wiki.db"), SELECT);
+        }
+    },
+    POSTGRES {
+        @Override
+        String source(Path folder) {
+            return "pgbase://main";
+        }
+
+        @Override
+        String target(Path folder) {
+            return "pgbase://" + new Postgres(folder).data() + "?trusted";
+        }
+
+        @Override
+        void write(Path folder, Data data) throws IOException {
+            new Postgres(folder).sql(insert(data));
+        }
+
+        @Override
+        String read(Path folder) throws IOException {
+            return new Postgres(folder).queryStopped(SELECT);
+        }
+    };
+
+    /** Twice as many as ransomware detection needs. */
+    private static final int DOCUMENTS = 40;
+
+    private static final String SELECT = "SELECT n FROM writes ORDER BY n";
+
+    /** The value of {@code --source}. */
+    abstract String source(Path folder);
+
+    /** The value of {@code --target}. */
+    String target(Path folder) {
+        return source(folder);
+    }
+
+    abstract void write(Path folder, Data data) throws IOException;
+
+    /** All bytes or rows of a restored copy. */
+    abstract String read(Path folder) throws IOException;
+
+    /** The result of {@link #read} for a true copy of this data. */
+    String contents(Data data) {
+        return Joiner.on('\n').join(data.writes());
+    }
+
+    private static String insert(Data data) {
+        return "CREATE TABLE IF NOT EXISTS writes (n int PRIMARY KEY); INSERT INTO writes VALUES (%s) ON CONFLICT DO NOTHING"
+                .formatted(Joiner.on("), (").join(data.writes()));
+    }
+
+    private static Map<String, String> files(Data data) {
+        Map<String, String> files = new TreeMap<>();
+        data.writes().forEach(write -> files.put("note" + write + ".txt", "note " + write));
+        for (int i = 0; i < DOCUMENTS; i++) {
+            int number = data.edition() * DOCUMENTS + i;
+            files.put(
+                    "document" + i + ".txt",
+                    data.encrypted()
+                            ? randomBlock(number)
+                            : "document %06d\n".formatted(number).repeat(500));
+        }
+        return files;
+    }
+
+    private static String randomBlock(int seed) {
+        byte[] bytes = new byte[8192];
+        new SplittableRandom(seed).nextBytes(bytes);
+        return new String(bytes, ISO_8859_1);
+    }
+}
