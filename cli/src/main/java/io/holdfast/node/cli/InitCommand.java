@@ -239,9 +239,11 @@ final class InitCommand implements Callable<Integer> {
         text.append(
                 "\nKeep safe: the passphrase. It decrypts every backup, and cannot be recovered.\n");
         text.append("Keep off-site, away from the passphrase: a copy of ")
-                .append(folder.resolve("mbr.json"))
                 .append(
-                        " (the Master Backup Record). With the passphrase and one site's backup data, it recovers the cluster.\n");
+                        ClusterFolderLayout.node(folder, mbr.nodes(Site.LOCAL).getFirst().id())
+                                .resolve("mbr.json"))
+                .append(
+                        " (the Master Backup Record). With the passphrase and one site's backup data, it recovers the cluster. Copy it after the node's first start, which adds the keys, and again when sites or passphrases change.\n");
         new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                 .result(result, text.toString());
         return ExitCode.DONE;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.config.NodeConfig;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -272,5 +273,23 @@ class OfflineCommandTest {
                         file.toString());
         assertThat(r.code()).isEqualTo(ExitCode.USAGE);
         assertThat(temp.resolve("new")).doesNotExist();
+    }
+
+    @Test
+    void initNamesTheMbrThatANodeKeepsCurrent() throws Exception {
+        Path cluster = temp.resolve("cluster");
+        Path passphrase = Files.writeString(temp.resolve("pass.txt"), "correct horse\n");
+
+        Result made =
+                holdfast(
+                        "init",
+                        cluster.toString(),
+                        "--name",
+                        "acme",
+                        "--passphrase-file",
+                        passphrase.toString());
+
+        Path mbr = NodeConfig.load(cluster.resolve("nodes/l1/node.yml")).mbr();
+        assertThat(made.out()).contains("a copy of " + mbr, "after the node's first start");
     }
 }
