@@ -23,6 +23,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.standard.Uuid7;
@@ -39,6 +40,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Computes the age of each client's newest good backup, and the outcomes of its scheduled and newest ones. Pure. It looks
@@ -56,6 +58,7 @@ public final class BackupFreshness {
                 open.merge(job.client(), job.openedMicros(), Math::max);
             }
         }
+        Set<UUID> revoked = revoked(state);
         List<Fact> facts = new ArrayList<>();
         BackupStartTimes turns = new BackupStartTimes(lookup, now);
         for (Client client : lookup.clients()) {
@@ -66,13 +69,16 @@ public final class BackupFreshness {
             boolean suspended = lookup.suspension(client, active).isPresent();
             Optional<Instant> started =
                     turns.judged(client, HealthChecks.LATE)
-                            .filter(due -> micros(due) >= addedMicros(client.id()));
+                            .filter(due -> micros(due) >= plannedMicros(lookup, client));
             long good = backed(state, client.id(), now).orElse(0L);
             JobRecord last = newest(state, client, now).orElse(null);
             if (client.view().roaming()) {
                 long since = Math.max(good, addedMicros(client.id()));
                 if (micros(now) - since > client.view().awayLimit().toMillis() * 1000) {
-                    facts.add(new Fact.Stated(ClientHealthChecks.away(client.view(), good)));
+                    facts.add(
+                            new Fact.Stated(
+                                    ClientHealthChecks.away(
+                                            client.view(), good, revoked.contains(client.id()))));
                 }
                 started = Optional.empty();
             }
@@ -392,5 +398,17 @@ public final class BackupFreshness {
 
     private static long micros(Instant at) {
         return ChronoUnit.MICROS.between(Instant.EPOCH, at);
+    }
+
+    /** Since when a client has had its present schedule, in epoch microseconds. No earlier start of that schedule was due. */
+    public static long plannedMicros(StateQueries lookup, Client client) {
+        ClusterState state = lookup.state();
+        return Stream.of(
+                        state.resource(client.id()),
+                        state.resource(Resource.Type.GROUP, client.view().group()),
+                        state.resource(Resource.Type.SCHEDULE, lookup.group(client).schedule()))
+                .flatMap(Optional::stream)
+                .mapToLong(r -> state.replannedMicros(r.resource().id()))
+                .reduce(addedMicros(client.id()), Math::max);
     }
 }

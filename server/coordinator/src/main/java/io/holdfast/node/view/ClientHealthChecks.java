@@ -76,7 +76,15 @@ final class ClientHealthChecks {
                                         .orElse("holdfast backup " + f.client())));
     }
 
-    static Need away(ClientResource roaming, long goodMicros) {
+    static Need away(ClientResource roaming, long goodMicros, boolean revoked) {
+        if (revoked) {
+            return new Need(
+                    "missed-backup",
+                    "client " + roaming.name(),
+                    hasNone(roaming.name(), goodMicros)
+                            + ": it is revoked. Enrol it again, or retire it",
+                    "holdfast client enrol " + roaming.name());
+        }
         return new Need(
                 "missed-backup",
                 "client " + roaming.name(),

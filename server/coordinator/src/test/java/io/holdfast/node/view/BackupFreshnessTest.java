@@ -167,4 +167,30 @@ class BackupFreshnessTest {
         dr.complete(dr.backup(TestCluster.CRIT, 3));
         assertThat(kinds(dr, DUE)).isEmpty();
     }
+
+    @Test
+    void aStartFromBeforeTheScheduleChangedIsNotMissed() {
+        cluster.delete(TestCluster.NONCRIT);
+        Instant changed = Instant.ofEpochMilli(cluster.now() / 1000);
+        cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 12 * * *"));
+
+        assertThat(kinds(changed.plusSeconds(60))).isEmpty();
+        assertThat(kinds(changed.plus(Duration.ofDays(1))))
+                .containsExactly("missed-backup of client crit");
+    }
+
+    @Test
+    void aRevokedLaptopIsNotSaidToBeAway() {
+        cluster.delete(TestCluster.CRIT).set(TestCluster.NONCRIT, Map.of("roaming", "true"));
+        cluster.apply(cluster.revocation(TestCluster.NONCRIT));
+
+        assertThat(
+                        HealthChecks.of(
+                                BackupFreshness.facts(
+                                        cluster.lookup(), DUE.plus(Duration.ofDays(8))),
+                                0))
+                .singleElement()
+                .satisfies(
+                        need -> assertThat(need.what()).contains("revoked").doesNotContain("away"));
+    }
 }

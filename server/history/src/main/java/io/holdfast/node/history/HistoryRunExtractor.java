@@ -12,7 +12,6 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.EndReason;
-import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
@@ -103,7 +102,7 @@ final class HistoryRunExtractor {
 
     private static Stream<HistoryRun> missed(
             StateQueries record, StateQueries.Client client, List<Instant> starts) {
-        long planned = starts.isEmpty() ? 0 : plannedMicros(record, client);
+        long planned = starts.isEmpty() ? 0 : BackupFreshness.plannedMicros(record, client);
         return starts.stream()
                 .map(Instant::toEpochMilli)
                 .filter(due -> due * 1000 > planned)
@@ -133,16 +132,5 @@ final class HistoryRunExtractor {
                     return over.isAfter(after) && !over.isAfter(until);
                 })
                 .toList();
-    }
-
-    private static long plannedMicros(StateQueries record, StateQueries.Client client) {
-        ClusterState state = record.state();
-        return Stream.of(
-                        state.resource(client.id()),
-                        state.resource(Resource.Type.GROUP, client.view().group()),
-                        state.resource(Resource.Type.SCHEDULE, record.group(client).schedule()))
-                .flatMap(Optional::stream)
-                .mapToLong(r -> state.replannedMicros(r.resource().id()))
-                .reduce(BackupFreshness.addedMicros(client.id()), Math::max);
     }
 }
