@@ -5,7 +5,7 @@
 @param PortalRequest stay
 @param BackupReport model
 !{var total = model.total(); var rated = total.rated(); var lines = model.lines(); var parts = model.parts();}
-!{gg.jte.Content heads = @`<th class="num p2">Backups</th><th class="num">Good</th><th class="num p2">Newly stored</th><th class="num p2">Backup takes</th><th class="num p2">Restores</th><th class="num">Restore takes</th>`;}
+!{gg.jte.Content heads = @`<th class="num p2">Backups</th><th class="num">Good</th><th class="num p2">Uploaded</th><th class="num p2">Backup takes</th><th class="num p2">Restores</th><th class="num">Restore takes</th>`;}
 @template.page(stay = stay, title = "Report", at = "report", content = @`
   <form class="filters" action="/report" aria-label="Report">
     <select class="auto" name="system" aria-label="Systems"><option value="">All my systems</option>
@@ -25,7 +25,7 @@
       <div><span class="label">Good backups</span><b>${rated.percent()}</b><span class="soft">${PageFormat.count(total.failed())} failed, ${PageFormat.count(total.missed())} missed@if(total.cancelled() > 0); ${PageFormat.count(total.cancelled())} cancelled are not counted@endif</span></div>
       <div><span class="label">At two sites</span><b>${PageFormat.count(total.atBoth())}</b><span class="soft">of ${PageFormat.count(total.good())} good</span></div>
       <div><span class="label">Restores</span><b>${PageFormat.count(total.restores())} <small>of ${PageFormat.count(total.restores() + total.restoresFailed())}</small></b><span class="soft">${Sizes.of(total.restoredBytes())}, tests among them</span></div>
-      <div><span class="label">Newly stored</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">after deduplication</span></div>
+      <div><span class="label">Uploaded</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">after deduplication</span></div>
     </div>
     @if(!lines.isEmpty() && !lines.getFirst().strip().isEmpty())
       <section class="block" aria-labelledby="h-days"><header><h2 id="h-days">Every day</h2><span class="soft">tall: at two sites; medium: at one; short: failed; hollow: missed</span></header>

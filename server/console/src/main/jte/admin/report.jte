@@ -6,7 +6,7 @@
 @param ConsoleRequest visit
 @param ReportPage model
 !{var report = model.report(); var group = model.scope().group();}
-!{gg.jte.Content heads = @`<th class="num">Success</th><th class="num p2">Good</th><th class="num p2">Failed</th><th class="num p2">Missed</th><th class="num p2">Newly stored</th>`;}
+!{gg.jte.Content heads = @`<th class="num">Success</th><th class="num p2">Good</th><th class="num p2">Failed</th><th class="num p2">Missed</th><th class="num p2">Uploaded</th>`;}
 @template.kit.page(visit = visit, title = "Report", content = @`
 <div class="head">
   <div><h1>${report == null ? "There is no report to show" : AdminReportText.headline(report)}</h1>
@@ -29,7 +29,7 @@
   <div class="figures block">
     <div><span class="label">Success</span><b>${total.percent()}</b><span class="soft">${AdminReportText.losses(total)}; ${PageFormat.count(total.atBoth())} at both sites</span></div>
     <div><span class="label">RPO met now</span>@if(targets == 0)<b>-</b><span class="soft">no client has a target</span>@else<b>${PageFormat.count(targets - report.count(AdminReport.Client::missesRpo))} <small>of ${PageFormat.count(targets)}</small></b><span class="soft">clients with a target</span>@endif</div>
-    <div><span class="label">Newly stored</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">after deduplication and compression</span></div>
+    <div><span class="label">Uploaded</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">after deduplication and compression</span></div>
     @if(cluster != null)<div><span class="label">Dedup ratio</span><b>${AdminReportText.ratio(cluster)}</b><span class="soft">${AdminReportText.savings(cluster)}</span></div>@endif
   </div>
   <section class="block" id="clients" aria-labelledby="h-clients"><header><h2 id="h-clients">By client</h2><span class="soft">worst first</span></header>

@@ -178,7 +178,7 @@ public final class AdminReportText {
                             + report.lastRehearsal().map(AdminReportText::rehearsal).orElse("never")
                             + ".");
         }
-        lines.add("Growth: " + Sizes.of(total.storedBytes()) + " newly stored.");
+        lines.add("Uploaded: " + Sizes.of(total.storedBytes()) + ".");
         if (cluster != null) {
             cluster.stores().forEach(store -> lines.add(store(store)));
             lines.add(

@@ -61,7 +61,7 @@ class AdminReportTest {
                         "RPO: met now by 0 of 2 clients with a target.",
                         "Restore tests: 0 of 2 clients certified by a restore test, 0 rejected; 0 tested in this period.",
                         "Last rehearsal: never.",
-                        "Growth: 5.0 kB newly stored.",
+                        "Uploaded: 5.0 kB.",
                         "Dedup ratio: unknown, since a catalog or store does not answer.",
                         "Open problems: none.",
                         "Client db1: suspect backup, may be ransomware; 2 failed, 1 missed of 7 backups; RPO of 6h not met.",
