@@ -44,7 +44,7 @@
           @endif
           <p class="note">${model.isFile() ? "Download gives the chosen version" : "From the backup of " + PageFormat.exact(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p>
         @elseif(model.via().isEmpty())
-          <p class="note">Downloads are off for ${piece.clientName()}. An administrator can <a href="${PageLinks.to("/do/downloads", "0", "on", "1", piece.clientName())}">turn them on</a>.</p>
+          <p class="note">Downloads are off for ${piece.clientName()}. An administrator can <a href="${PageLinks.to("/do/downloads", "0", "on", "1", piece.clientName(), "back", visit.address())}">turn them on</a>.</p>
         @endif
       @endif
     </section>

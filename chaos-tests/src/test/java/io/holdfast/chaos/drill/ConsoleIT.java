@@ -106,7 +106,7 @@ class ConsoleIT extends ConsoleFixture {
         browser.press("turn them on");
         browser.press("Switch downloads");
         browser.await("Switch downloads: done");
-        browser.open("/restore?client=db1");
+        browser.press("Continue");
         browser.await(browser.page.getByText("passes through the backup server"));
         browser.look("download");
         try (ZipFile zip = new ZipFile(browser.download("Download this folder").path().toFile())) {
