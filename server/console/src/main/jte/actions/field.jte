@@ -31,3 +31,10 @@
     @if(input.isPassphrase())@template.kit.passphrase(visit)@endif
   </div>
 </div>
+@if(CommandForm.isTypedTwice(input))
+  <div class="field">
+    <label class="label" for="${id}-again">Repeat it</label>
+    <input type="password" id="${id}-again" name="${CommandForm.AGAIN + input.key()}" required autocomplete="new-password" aria-describedby="${help}-again">
+    <div class="note" id="${help}-again">At least ${io.holdfast.node.api.AccountView.SHORTEST_PASSWORD} characters. A forgotten passphrase cannot be recovered.</div>
+  </div>
+@endif

@@ -30,7 +30,7 @@
       </table>
       @template.admin.more(visit, keys, "keys")
     @endif
-    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to("/do/key/check", "back", "/keys")}">Check the passphrase…</a><a class="btn quiet" href="${PageLinks.to("/do/key/add", "back", "/keys")}">Add a key…</a></div>@endif
+    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to("/do/key/check", "back", "/keys")}">Check the passphrase…</a><a class="btn" href="${PageLinks.to("/do/key/passwd", "back", "/keys")}">Change the passphrase…</a><a class="btn quiet" href="${PageLinks.to("/do/key/add", "back", "/keys")}">Add a key…</a></div>@endif
   </section>
   <section class="block" id="invitations" data-live><header><h2>Invitations</h2>@template.kit.cli("holdfast invitation list")</header>
     @if(invitations.total() == 0)<p class="soft">${admin ? "No open invitations." : "None that you may see."} Join commands are listed here until they are used.</p>@else

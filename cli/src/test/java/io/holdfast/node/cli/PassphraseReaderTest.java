@@ -93,4 +93,13 @@ class PassphraseReaderTest {
                 .as("new keys are sealed like the old one")
                 .startsWith("\uFEFF" + WORDS);
     }
+
+    @Test
+    void aFileMaySetAPassphraseThatIsTooShortToBeTyped(@TempDir Path folder) throws Exception {
+        Path file = Files.writeString(folder.resolve("new"), "eight ch\n");
+
+        assertThat(new String(PassphraseReader.readNew(file))).startsWith("eight ch");
+        assertThatThrownBy(() -> TypedPassphrase.check("eight ch", "eight ch"))
+                .hasMessageContaining("too weak");
+    }
 }

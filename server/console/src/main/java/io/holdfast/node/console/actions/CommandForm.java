@@ -30,6 +30,9 @@ public record CommandForm(
     /** Begins the name of a hidden field with what a resource had when the form was made. */
     public static final String WAS = "was.";
 
+    /** Begins the name of the field in which a new passphrase is repeated. */
+    public static final String AGAIN = "again.";
+
     private static final int MOST_TO_CHOOSE = 50;
     private static final int MOST_TO_SUGGEST = 500;
 
@@ -191,5 +194,10 @@ public record CommandForm(
         return offer.edits() && !choosing
                 ? offer.title().replaceFirst(" an? ", " ") + " " + fields.getFirst().value()
                 : offer.title();
+    }
+
+    /** Whether a field takes a new passphrase, in which a typing error would lock everybody out. */
+    public static boolean isTypedTwice(FormField input) {
+        return input.key().equals("new-passphrase-file");
     }
 }

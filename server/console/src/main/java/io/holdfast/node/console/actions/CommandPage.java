@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.cli.FilledCommandForm;
 import io.holdfast.node.cli.FormField;
+import io.holdfast.node.cli.TypedPassphrase;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;
@@ -100,6 +101,12 @@ public record CommandPage(
         }
         FilledCommandForm invocation = new FilledCommandForm(offer, sent(visit, offer));
         try {
+            for (FormField input : offer.inputs()) {
+                if (CommandForm.isTypedTwice(input)) {
+                    TypedPassphrase.check(
+                            visit.field(input.key()), visit.field(CommandForm.AGAIN + input.key()));
+                }
+            }
             return commands.show(
                     visit, invocation, confirmation(visit, invocation, commands), back(visit));
         } catch (ApiException e) {

@@ -192,6 +192,35 @@ class CommandPageControllerTest {
     }
 
     @Test
+    void aNewPassphraseIsTypedTwiceAndNotWeak() throws Exception {
+        String form =
+                "0=ada&passphrase-file=wrong-zebra&new-passphrase-file=%s&again.new-passphrase-file=%s";
+        for (String path : List.of("/do/key/passwd", "/do/key/passphrase/add")) {
+            assertThat(get(ADMIN, path).body()).contains("name=\"again.new-passphrase-file\"");
+            assertThat(
+                            post(ADMIN, path, form.formatted("a-striped-zebra", "a-stripped-zebra"))
+                                    .body())
+                    .contains("The two passphrases differ")
+                    .doesNotContain("zebra");
+            for (String weak : List.of("password", "abababababab", "password++++")) {
+                assertThat(post(ADMIN, path, form.formatted(weak, weak)).body())
+                        .contains("too weak");
+            }
+            assertThat(
+                            post(ADMIN, path, form.formatted("a-striped-zebra", "a-striped-zebra"))
+                                    .uri()
+                                    .getQuery())
+                    .as("the command has run")
+                    .contains("run=");
+        }
+    }
+
+    @Test
+    void theKeysPageLinksToTheChangeOfPassphrase() throws Exception {
+        assertThat(get(ADMIN, "/keys").body()).contains("/do/key/passwd?back=%2Fkeys");
+    }
+
+    @Test
     void aConfirmationCountsForWhatWasShown() throws Exception {
         String path = "/do/retention/set";
         HttpResponse<String> asked = post(ADMIN, path, "0=keep-35-days&1=P9D");
