@@ -89,7 +89,10 @@ public final class AgentCredentialUpdater {
             return;
         }
         Resource resource = client.get().resource();
-        Site site = siteAt(address, client.get().asClient(), lookup.state().epoch().site());
+        Site site =
+                client.get().asClient().drAddress().equals(Optional.of(address))
+                        ? Site.DR
+                        : Site.LOCAL;
         try {
             if (AgentPublicKey.unrevoked(resource, site, revocations).isPresent()
                     && update(resource, site, address).certificate().isPresent()) {
@@ -101,14 +104,6 @@ public final class AgentCredentialUpdater {
                     resource.name(),
                     AgentReportTruncator.line(e.getMessage()));
         }
-    }
-
-    /** A client and its stand-in may have the same address, each in its own site's network. */
-    private static Site siteAt(Endpoint address, ClientResource client, Site active) {
-        if (!client.drAddress().equals(Optional.of(address))) {
-            return Site.LOCAL;
-        }
-        return client.address().equals(address) ? active : Site.DR;
     }
 
     private static boolean isRefused(NodeRpcClients peers, Endpoint address, UUID client) {
