@@ -111,8 +111,11 @@ final class PassphraseReader {
                                         "Use " + option + " FILE."));
         char[] one = terminal.readPassword(question);
         char[] two = twice ? terminal.readPassword("Again: ") : one;
-        if (one == null || two == null || !Arrays.equals(one, two)) {
-            throw new CliException(ExitCode.USAGE, "The two passphrases differ.", "Try again.");
+        if (one == null || two == null) {
+            throw new CliException(ExitCode.USAGE, "No passphrase was typed.", "Try again.");
+        }
+        if (twice) {
+            TypedPassphrase.check(new String(one), new String(two));
         }
         return one;
     }
