@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One client in the {@link Model}: its machines' data, its backups, and which of them is meant. */
@@ -138,24 +139,22 @@ final class ClientModel {
         inService = machine();
     }
 
-    /** Notes what may expire now. Nothing does before an attack, until a later backup is marked good. */
+    /** Notes what may expire now. Before an attack only bad backups may, until a later backup is marked good. */
     void applyRetention() {
         List<Backup> own = history().stream().filter(backup -> !backup.imported).toList();
         int newer = 0;
         int newerConfirmed = 0;
         boolean judgedGood = false;
+        boolean beforeAttack = false;
         for (Backup backup : own.reversed()) {
-
             if ((backup.confirmed ? newerConfirmed : newer) >= KEEP_LAST
+                    && (!beforeAttack || isBad(backup))
                     && !model.knows(backup.displaced)) {
                 backup.displaced = model.newFact();
             }
             judgedGood |= model.knows(backup.goodMark);
-            if (backup.confirmed
-                    && !judgedGood
-                    && (backup.data.encrypted() || model.knows(backup.badMark))) {
-                return;
-            }
+            beforeAttack |=
+                    backup.confirmed && !judgedGood && (backup.data.encrypted() || isBad(backup));
             newer++;
             newerConfirmed += backup.confirmed ? 1 : 0;
         }
@@ -204,23 +203,23 @@ final class ClientModel {
     }
 
     /** A mark, a suspicion and a missing check each extend to later backups, up to the next mark. */
+    private Stream<Backup> sinceGoodMark(Backup backup) {
+        return backups.subList(0, backups.indexOf(backup) + 1).reversed().stream()
+                .takeWhile(earlier -> !earlier.nameless && !model.knows(earlier.goodMark));
+    }
+
+    private boolean isBad(Backup backup) {
+        return sinceGoodMark(backup).anyMatch(earlier -> model.knows(earlier.badMark));
+    }
+
     private Truth isClean(Backup backup) {
-        if (backup.data.encrypted()) {
+        if (backup.data.encrypted() || isBad(backup)) {
             return Truth.NO;
         }
-        Truth clean = backup.imported ? Truth.MAYBE : Truth.YES;
-        for (Backup earlier : backups.subList(0, backups.indexOf(backup) + 1).reversed()) {
-            if (earlier.nameless || model.knows(earlier.goodMark)) {
-                break;
-            }
-            if (model.knows(earlier.badMark)) {
-                return Truth.NO;
-            }
-            if (earlier.unchecked || earlier.data.encrypted()) {
-                clean = Truth.MAYBE;
-            }
-        }
-        return clean;
+        boolean doubtful =
+                sinceGoodMark(backup)
+                        .anyMatch(earlier -> earlier.unchecked || earlier.data.encrypted());
+        return doubtful || backup.imported ? Truth.MAYBE : Truth.YES;
     }
 
     /** Collects candidates from the newest down to the first that the product cannot pass over. */

@@ -91,6 +91,12 @@ class ModelTest {
     }
 
     @Test
+    void badBackupsDisplaceOnlyEachOther() {
+        play("add:web backup:web mark-bad:web encrypt:web backup:web");
+        assertThat(web.kept()).hasSize(3).doesNotContain(web.history().get(1));
+    }
+
+    @Test
     void aGoodMarkEndsAnAttack() {
         play("add:web encrypt:web mark-bad:web clean-up:web backup:web");
         assertThat(web.lastClean()).isEqualTo(only(web.data()));
