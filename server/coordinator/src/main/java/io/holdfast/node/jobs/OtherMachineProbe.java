@@ -2,8 +2,6 @@ package io.holdfast.node.jobs;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import io.grpc.StatusRuntimeException;
-import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.standard.ClientResource;
@@ -54,20 +52,14 @@ public final class OtherMachineProbe {
         }
         Endpoint agent = isOriginal ? view.address() : view.drAddress().get();
         try (Socket socket = new Socket()) {
-            if (isOriginal && view.roaming()) {
-                var _ =
-                        peers.agent(agent, client.id(), HANDSHAKE)
-                                .describe(
-                                        DescribeRequest.newBuilder()
-                                                .setContext(peers.context())
-                                                .build());
-                return true;
+            // A roaming agent is reached through its tunnel.
+            if (!(isOriginal && view.roaming())) {
+                socket.connect(
+                        new InetSocketAddress(agent.host(), agent.requirePort()), CONNECT_MILLIS);
             }
-            socket.connect(
-                    new InetSocketAddress(agent.host(), agent.requirePort()), CONNECT_MILLIS);
-        } catch (IOException | StatusRuntimeException e) {
+        } catch (IOException e) {
             return false;
         }
-        return peers.answers(agent, client.id(), HANDSHAKE);
+        return peers.answers(agent, client.id(), lookup.state().epoch().site().peer(), HANDSHAKE);
     }
 }

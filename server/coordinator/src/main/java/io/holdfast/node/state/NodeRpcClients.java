@@ -166,6 +166,11 @@ public final class NodeRpcClients implements AutoCloseable {
      * because the two sites may use the same addresses.
      */
     public boolean answers(Endpoint endpoint, UUID client, Duration deadline) {
+        return answers(endpoint, client, Site.LOCAL, deadline);
+    }
+
+    /** As above, for the agent that was enrolled for a site. */
+    public boolean answers(Endpoint endpoint, UUID client, Site site, Duration deadline) {
         // The enrolled key is enough: an agent that missed a change of CA is renewed before its
         // job.
         Optional<AgentPublicKey> enrolled =
@@ -173,7 +178,7 @@ public final class NodeRpcClients implements AutoCloseable {
                         .resource(client)
                         .flatMap(stored ->
                                 AgentPublicKey.unrevoked(
-                                        stored.resource(), Site.LOCAL, tls.revocations()));
+                                        stored.resource(), site, tls.revocations()));
         return (enrolled.isPresent()
                         && answers(GrpcTls.channel(endpoint, tls, enrolled.get().key()), deadline))
                 || answers(
