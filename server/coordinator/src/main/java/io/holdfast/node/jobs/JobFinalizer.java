@@ -528,9 +528,10 @@ final class JobFinalizer {
             return ended.with(
                     JobState.CANCELLED,
                     EndMessage.stored(
-                            "Interrupted: the client is away ("
-                                    + reason.word().replace('-', ' ')
-                                    + "), and is backed up when it is connected again",
+                            "Interrupted: the client is away, and is backed up when it is connected again. ("
+                                    + ended.message()
+                                            .replaceFirst("[.;] (Start|Check|Data|run) .*", "")
+                                    + ")",
                             EndReason.INTERRUPTED));
         }
         return ended.state() == JobState.FAILED || ended.state() == JobState.CANCELLED
