@@ -154,7 +154,9 @@ class JobPlannerTest {
                                 "job",
                                 TestCluster.jobId(1).toString(),
                                 "epoch",
-                                "1.local"));
+                                "1.local",
+                                "machine",
+                                "127.10.11.22"));
     }
 
     @Test
