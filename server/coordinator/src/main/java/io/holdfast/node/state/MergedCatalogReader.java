@@ -82,23 +82,37 @@ public final class MergedCatalogReader {
      * @throws ApiException if a catalog is silent at both sites
      */
     public Stream<CatalogRow> history(UUID client) {
+        Set<UUID> seen = new HashSet<>();
         return Stream.iterate(
-                        page(client, Long.MAX_VALUE),
+                        page(client, Long.MAX_VALUE, PAGE_ROWS),
                         page -> !page.isEmpty(),
-                        page ->
-                                page.size() < PAGE_ROWS
-                                        ? List.of()
-                                        : page(client, page.getLast().record().backupTimeMicros()))
-                .flatMap(List::stream);
+                        page -> nextPage(client, page))
+                .flatMap(List::stream)
+                .filter(row -> seen.add(row.piece()));
     }
 
-    private List<CatalogRow> page(UUID client, long beforeMicros) {
+    /** Begins at the previous page's last time, which more backups may share. */
+    private List<CatalogRow> nextPage(UUID client, List<CatalogRow> previous) {
+        if (previous.size() < PAGE_ROWS) {
+            return List.of();
+        }
+        long last = previous.getLast().record().backupTimeMicros();
+        int repeated =
+                (int)
+                        previous.stream()
+                                .filter(row -> row.record().backupTimeMicros() == last)
+                                .count();
+        List<CatalogRow> next = page(client, last + 1, repeated + PAGE_ROWS);
+        return previous.containsAll(next) ? List.of() : next;
+    }
+
+    private List<CatalogRow> page(UUID client, long beforeMicros, int rows) {
         CatalogFilter filter =
                 CatalogFilter.all().ofClient(client).between(Long.MIN_VALUE, beforeMicros);
-        Rows known = known(filter, PAGE_ROWS);
+        Rows known = known(filter, rows);
         return known.silent().stream().allMatch(catalog -> catalog.standIn() != null)
                 ? known.rows()
-                : whole(filter, PAGE_ROWS);
+                : whole(filter, rows);
     }
 
     /** The row of a piece that has not expired, from the cluster state or the other site: for when its catalog is silent. */
@@ -180,7 +194,8 @@ public final class MergedCatalogReader {
                 .map(CatalogResponses::found);
     }
 
-    private Stream<CatalogRow> recorded(CatalogFilter filter) {
+    /** The rows of the jobs that the cluster state still has. */
+    public Stream<CatalogRow> recorded(CatalogFilter filter) {
         return filter.client().map(lookup.state()::jobsOf).orElseGet(lookup.state()::jobs).stream()
                 .filter(job ->
                         job.row().isPresent()

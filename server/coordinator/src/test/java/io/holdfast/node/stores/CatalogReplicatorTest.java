@@ -144,6 +144,10 @@ class CatalogReplicatorTest {
     }
 
     private static CatalogRow row(int n, String catalog, UUID client) {
+        return row(n, catalog, client, TestCluster.START + n);
+    }
+
+    private static CatalogRow row(int n, String catalog, UUID client, long timeMicros) {
         return new CatalogRow(
                 new CatalogRecord(
                         piece(n),
@@ -153,7 +157,7 @@ class CatalogReplicatorTest {
                         "files/full",
                         "ada",
                         "127.10.11.44:6543?WRITE?/mtree",
-                        TestCluster.START + n,
+                        timeMicros,
                         Long.MAX_VALUE,
                         1000,
                         catalog,
@@ -487,6 +491,20 @@ class CatalogReplicatorTest {
 
     private static CatalogRow rowOf(JobRecord job) {
         return new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
+    }
+
+    @Test
+    void theHistoryHasAllBackupsThatShareTheTimeAtAPagesEnd() throws Exception {
+        CatalogRow[] rows =
+                IntStream.range(0, 210)
+                        .mapToObj(n -> row(n, "main", TestCluster.CRIT, TestCluster.START + n / 7))
+                        .toArray(CatalogRow[]::new);
+        local("main", 1).record(rows);
+
+        assertThat(
+                        new MergedCatalogReader(peers(), cluster.lookup(), Site.LOCAL)
+                                .history(TestCluster.CRIT))
+                .containsExactlyInAnyOrder(rows);
     }
 
     @Test
