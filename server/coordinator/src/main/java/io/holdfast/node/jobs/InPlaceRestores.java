@@ -130,10 +130,11 @@ public final class InPlaceRestores {
             return target.get().method().equals(WalSource.BASE_METHOD);
         }
         Source named = Source.parse(source);
+        Identifier input = named.identifier(output.endpoint(), "READ");
         return target.get().method().equals(named.method())
                 && target.get().what().equals(named.what())
-                && NamedSourcePlanner.server(named.identifier(output.endpoint(), "READ"))
-                        .equals(NamedSourcePlanner.server(output));
+                && input.param("device").equals(output.param("device"))
+                && NamedSourcePlanner.server(input).equals(NamedSourcePlanner.server(output));
     }
 
     private static String join(String folder, String below) {

@@ -35,6 +35,8 @@ class InPlaceRestoresTest {
         "postgres://shop, , , postgres://copy, REFUSE, ",
         "postgres://shop, , , postgres://shop?server:test, REFUSE, ",
         "postgres://shop, , , /dump, REFUSE, ",
+        "files:///xyz?device:fc0, , , files:///xyz?device:fc0, ALWAYS, files:///xyz?device:fc0",
+        "files:///xyz?device:fc0, , , files:///xyz?device:fc1, ALWAYS, ",
         "mariadb://shop, , , mariadb://shop?until:2026, ALWAYS, ",
         "pgbase://main, , , pgbase:///srv/pg, REFUSE, pgbase://main"
     })
