@@ -104,7 +104,7 @@ final class JobFinalizer {
                         outcome.getWarnings(),
                         AgentReportTruncator.count(outcome.getAsideMillis()));
         MachineConfirmer confirmer = new MachineConfirmer(log, peers);
-        if (state.isComplete()) {
+        if (state.isComplete() && !job.isBackup()) {
             confirmer.confirmBy(job, outcome);
         }
         if (!state.isComplete() || !job.isBackup()) {
@@ -134,6 +134,8 @@ final class JobFinalizer {
                 acknowledge(job);
                 return;
             }
+            // Before the catalog row, which lists the unconfirmed sources.
+            confirmer.confirmBy(job, outcome);
             ChunkId header = piece.header().id();
             CatalogRow row;
             try {

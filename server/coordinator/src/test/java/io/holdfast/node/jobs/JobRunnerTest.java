@@ -39,8 +39,10 @@ import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.site.NodeSiteRpcHandler;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.Polling;
@@ -765,6 +767,30 @@ class JobRunnerTest {
         assertThat(job.message()).contains("the storage does not have it");
         assertAlarm("client crit", SecurityAlarmSink.FALSE_REPORT);
         assertThat(catalog.status().pieces()).isZero();
+    }
+
+    @Test
+    void aBackupThatNobodyStoredConfirmsNoMachine() throws Exception {
+        RaftClusterStateStore log =
+                follow(
+                        cluster -> {
+                            cluster.apply(
+                                    MachinesInService.of(cluster.state(), TestCluster.CRIT)
+                                            .with(List.of("/data"), Site.DR, 0)
+                                            .toCommand());
+                            var _ =
+                                    cluster.complete(
+                                            cluster.backup(TestCluster.CRIT, 2),
+                                            7,
+                                            Map.of(BackupFacts.STAND_IN, "true"));
+                            var _ = cluster.backup(TestCluster.CRIT, 1);
+                        },
+                        crit(),
+                        _ -> completed(TestCluster.chunkId(7)).addUpToDate("/data"));
+
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(MachinesInService.of(log.state(), TestCluster.CRIT).at("/data", Long.MAX_VALUE))
+                .isEqualTo(Site.DR);
     }
 
     /** Collection would let it go, and every piece would be shown UNPROTECTED for the lack of it. */
