@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.JobView;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import java.util.List;
@@ -85,7 +86,7 @@ public final class AgentReportTruncator {
     static Progress brief(Progress progress) {
         return progress.toBuilder()
                 .clearRestoredBy()
-                .addAllRestoredBy(lines(progress.getRestoredByList()))
+                .addAllRestoredBy(lines(progress.getRestoredByList(), MAX_LINE_CHARS))
                 .setFiles(count(progress.getFiles()))
                 .setBytesRead(count(progress.getBytesRead()))
                 .setBytesNew(count(progress.getBytesNew()))
@@ -111,7 +112,7 @@ public final class AgentReportTruncator {
                 .map(files -> Math.clamp(files, -2, MAX_COUNT))
                 .forEach(brief::addSourceFiles);
         brief.clearUpToDate()
-                .addAllUpToDate(lines(outcome.getUpToDateList()))
+                .addAllUpToDate(lines(outcome.getUpToDateList(), Identifier.MAX_CHARS))
                 .clearMounted()
                 .addAllMounted(
                         outcome.getMountedList().stream()
@@ -141,9 +142,9 @@ public final class AgentReportTruncator {
     }
 
     /** At most one line for each source that a client may have. */
-    private static List<String> lines(List<String> said) {
+    private static List<String> lines(List<String> said, int maxChars) {
         return said.stream()
-                .filter(line -> line.length() <= MAX_LINE_CHARS)
+                .filter(line -> line.length() <= maxChars)
                 .limit(ClientResource.MOST_SOURCES)
                 .toList();
     }

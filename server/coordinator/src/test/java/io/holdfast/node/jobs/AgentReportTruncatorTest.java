@@ -12,6 +12,15 @@ import org.junit.jupiter.api.Test;
 
 class AgentReportTruncatorTest {
     @Test
+    void aLongSourceIsStillReportedAsUpToDate() {
+        String source = "/folder".repeat(100);
+        assertThat(
+                        AgentReportTruncator.brief(Outcome.newBuilder().addUpToDate(source).build())
+                                .getUpToDateList())
+                .containsExactly(source);
+    }
+
+    @Test
     void numbersThatCannotBeDoNotSpoilSums() {
         Outcome said =
                 AgentReportTruncator.brief(
