@@ -16,8 +16,8 @@
       @if(hit.goneSince() != null)<p>It is in no backup since ${stay.date(hit.goneSince())}.</p>@endif
       <fieldset class="stack tight"><legend>${hit.allVersions() > model.all().size() ? "One of the newest " + model.all().size() : "Which one"}</legend>
         @for(var version : model.all())
-          <label class="choice"><input type="radio" name="point" value="${version.piece().toString()}" checked="${version.equals(model.all().getFirst())}"><span>Changed ${stay.date(version.modified())}, ${version.folder() ? "a folder" : Sizes.of(version.size())}</span>
-            <small>In ${PageFormat.count(version.backups(), "backup")}, last on ${stay.date(version.last())}.</small></label>
+          <label class="choice"><input type="radio" name="point" value="${version.piece().toString()}" required checked="${version.equals(model.all().getFirst()) && version.warning().isEmpty()}"><span>Changed ${stay.date(version.modified())}, ${version.folder() ? "a folder" : Sizes.of(version.size())}</span>
+            <small>In ${PageFormat.count(version.backups(), "backup")}, last on ${stay.date(version.last())}${version.warning()}.</small></label>
         @endfor
       </fieldset>
       @template.where(stay, system, model.others())

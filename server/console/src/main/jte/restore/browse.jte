@@ -61,7 +61,7 @@
       @if(!model.isFile() && !model.versions().isEmpty())
         <div><h3 class="label">Versions of ${RestoreSelection.name(model.path())}</h3><ul class="steps">
           @for(var version : model.versions())
-            <li>@template.kit.i(model.has(version) ? "check" : "clock")<a href="${PageLinks.to("/restore", "piece", version.piece(), "path", model.path())}" aria-current="${model.has(version) ? "true" : null}">${PageFormat.exact(version.last())}</a><span class="num">in ${PageFormat.count(version.backups(), "backup")}</span></li>
+            <li>@template.kit.i(model.has(version) ? "check" : "clock")<a href="${PageLinks.to("/restore", "piece", version.piece(), "path", model.path())}" aria-current="${model.has(version) ? "true" : null}">${PageFormat.exact(version.last())}${version.warning()}</a><span class="num">in ${PageFormat.count(version.backups(), "backup")}</span></li>
           @endfor
         </ul></div>
       @endif

@@ -15,6 +15,6 @@
   @for(var version : model.versions())
     !{boolean shown = model.has(version);}
     <label class="choice"><input type="radio" name="piece" value="${(shown ? model.piece().piece() : version.piece()).toString()}" checked="${shown}" autofocus="${shown}"><span>Changed ${PageFormat.exact(version.modified())}, ${version.folder() ? "a folder" : Sizes.of(version.size())}</span>
-      <small>@if(version.backups() == 1)in the backup of @else in ${version.backups()} backups, from ${PageFormat.date(version.first())} to @endif${PageFormat.date(version.last())}</small></label>
+      <small>@if(version.backups() == 1)in the backup of @else in ${version.backups()} backups, from ${PageFormat.date(version.first())} to @endif${PageFormat.date(version.last())}${version.warning()}</small></label>
   @endfor
 </fieldset>

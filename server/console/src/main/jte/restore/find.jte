@@ -41,7 +41,7 @@
             !{var newest = hit.versions().getFirst();}
             <tr><td><a href="${RestoreSearchPage.link(hit)}" autofocus="${hit.equals(found.hits().getFirst())}">${RestoreSelection.name(hit.path())}</a><small class="soft">${hit.client()} ${RestoreSelection.parent(hit.path())}@if(hit.goneSince() != null), deleted since ${PageFormat.date(hit.goneSince())}@endif</small></td>
               <td class="p2"><svg class="versions-line" viewBox="0 0 182 16" aria-hidden="true"><rect class="f-none" y="7.5" width="182" height="1"/><path class="f-accent" d="${RestoreSearchPage.marks(hit, visit.now())}"/></svg><small class="soft">${PageFormat.count(hit.allVersions(), "version")}</small></td>
-              <td class="nowrap p2">@template.kit.time(visit, newest.modified())</td><td class="num p2">${newest.folder() ? "folder" : Sizes.of(newest.size())}</td>
+              <td class="nowrap p2">@template.kit.time(visit, newest.modified())${newest.warning()}</td><td class="num p2">${newest.folder() ? "folder" : Sizes.of(newest.size())}</td>
               <td class="num"><a class="btn" href="${RestoreSearchPage.link(hit)}" tabindex="-1">Choose<span class="p2"> a version</span></a></td></tr>
           @endfor
           </tbody></table>

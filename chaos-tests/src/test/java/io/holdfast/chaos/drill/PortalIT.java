@@ -58,6 +58,7 @@ class PortalIT extends PortalFixture {
             steal();
             compareAndDownload();
             secondFactor();
+            avoidABadBackup();
             loseLocal();
         });
     }
@@ -171,6 +172,40 @@ class PortalIT extends PortalFixture {
         browser.await("Restored");
         assertThat(newest("copy-").resolve("d1/file 1")).hasSize(1317);
         assertThat(newest("copy-").resolve("d2")).doesNotExist();
+    }
+
+    private void avoidABadBackup() throws Exception {
+        Files.writeString(cluster.source.resolve(FILE), "encrypted");
+        String bad = cluster.holdfast.backup("crit", false).piece().toString();
+        holdfast(0, "mark " + bad + " bad");
+        browser.open("/systems/" + system + "/restore");
+        assertThat(browser.page.locator("#point").inputValue()).isNotEqualTo(bad);
+        assertThat(main()).contains("The newest backup is bad");
+        browser.look("portal-bad-backup");
+        browser.press("Versions\\s+of payroll");
+        browser.await(browser.page.getByText("(bad)"));
+        assertThat(browser.page.locator("[name=point]:checked").count()).isZero();
+        browser.look("portal-bad-version");
+
+        browser.open("/systems/" + system + "/test?point=" + bad);
+        browser.press("Continue");
+        browser.press("Start the test");
+        browser.await("Is it good enough");
+        assertThat(main()).contains("It certifies nothing").doesNotContain("Yes, I am satisfied");
+        browser.look("portal-bad-test");
+        browser.press("No, something is wrong");
+        browser.await("crit is not certified");
+
+        Files.writeString(cluster.source.resolve(FILE), "of November");
+        holdfast(
+                0,
+                "mark "
+                        + cluster.holdfast.backup("crit", false).piece()
+                        + " good --reason restored");
+        runTest();
+        browser.press("Yes, I am satisfied");
+        browser.await("crit is certified");
+        cluster.awaitAllProtected();
     }
 
     private void runTest() throws IOException {

@@ -150,6 +150,7 @@ final class FindCommand extends ApiCommand {
                     newest.folder() ? "folder" : CliFormat.count(newest.size()),
                     CliFormat.count(hit.allVersions()),
                     CliFormat.time(newest.last())
+                            + newest.warning()
                             + (hit.goneSince() == null ? "" : ", then deleted"),
                     hit.client() + ":" + hit.path());
         }

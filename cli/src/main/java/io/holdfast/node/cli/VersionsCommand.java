@@ -41,8 +41,10 @@ final class VersionsCommand extends ApiCommand {
      * @param first when the oldest of them was made
      * @param last when the newest was
      * @param backups how many have it
+     * @param label of the newest one
      */
-    private record Version(UUID piece, Moment first, Moment last, int backups, EntryView entry) {
+    private record Version(
+            UUID piece, Moment first, Moment last, int backups, EntryView entry, String label) {
         boolean isSame(EntryView other) {
             // An older agent gives no content id: each backup is then listed by itself.
             return entry.contentId() != null
@@ -124,7 +126,8 @@ final class VersionsCommand extends ApiCommand {
             }
         }
         CliFormat.Table table =
-                new CliFormat.Table("MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "BACKUP ID");
+                new CliFormat.Table(
+                        "MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "LABEL", "BACKUP ID");
         for (Version v : versions) {
             table.row(
                     CliFormat.time(Moment.of(v.entry().mtimeMicros())),
@@ -132,6 +135,7 @@ final class VersionsCommand extends ApiCommand {
                     CliFormat.time(v.first())
                             + (v.backups() == 1 ? "" : " to " + CliFormat.time(v.last())),
                     CliFormat.count(v.backups()),
+                    v.label(),
                     v.piece().toString());
         }
         output.result(
@@ -166,9 +170,22 @@ final class VersionsCommand extends ApiCommand {
         if (!versions.isEmpty() && versions.getLast().isSame(entry)) {
             Version last = versions.removeLast();
             versions.add(
-                    new Version(last.piece(), time, last.last(), last.backups() + 1, last.entry()));
+                    new Version(
+                            last.piece(),
+                            time,
+                            last.last(),
+                            last.backups() + 1,
+                            last.entry(),
+                            last.label()));
         } else {
-            versions.add(new Version(choice.piece().piece(), time, time, 1, entry));
+            versions.add(
+                    new Version(
+                            choice.piece().piece(),
+                            time,
+                            time,
+                            1,
+                            entry,
+                            choice.piece().facts().label().word()));
         }
     }
 }

@@ -15,8 +15,6 @@ import io.holdfast.common.PathEscaper;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -77,7 +75,7 @@ public final class ManifestSearch {
             this.fit = fit;
         }
 
-        void count(PieceView backup) {
+        void count(PieceView backup, String label) {
             Moment time = backup.backupTime();
             VersionKey key = present;
             if (key != null) {
@@ -91,11 +89,10 @@ public final class ManifestSearch {
                                 backup.piece(),
                                 was == null ? time : was.first(),
                                 time,
-                                was == null ? 1 : was.backups() + 1));
+                                was == null ? 1 : was.backups() + 1,
+                                label));
                 goneSince = null;
-            } else if (goneSince == null
-                    && backup.sources().stream()
-                            .anyMatch(source -> ClientResource.isIn(path, Source.path(source)))) {
+            } else if (goneSince == null && backup.facts().showsDeletionOf(path)) {
                 goneSince = time;
             }
         }
@@ -130,7 +127,8 @@ public final class ManifestSearch {
                     TreeDiff.walk(piece, piece.root(), changes);
                 }
                 before = changes.isDamaged ? null : piece;
-                byPath.values().forEach(match -> match.count(backup));
+                String label = backup.facts().label().word();
+                byPath.values().forEach(match -> match.count(backup, label));
                 backups++;
             } catch (StoreException e) {
                 changes.damaged(new byte[0], ErrorText.of(e));

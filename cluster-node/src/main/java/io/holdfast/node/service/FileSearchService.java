@@ -210,7 +210,11 @@ public final class FileSearchService implements FindApi {
                                 other.flatMap(
                                         standIn -> heard(standIn, client, order, ONE_OF_MANY)));
         if (replies.isPresent()) {
-            found.answer(name, meant.stream().map(CatalogRow::record).toList(), replies.get());
+            found.answer(
+                    lookup.state(),
+                    name,
+                    meant.stream().map(CatalogRow::record).toList(),
+                    replies.get());
         } else {
             found.gap(
                     name,

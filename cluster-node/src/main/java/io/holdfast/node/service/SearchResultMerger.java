@@ -6,15 +6,16 @@ import io.holdfast.agent.proto.v1.FindSummary;
 import io.holdfast.agent.proto.v1.FoundPath;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
-import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -88,12 +89,17 @@ final class SearchResultMerger {
      *
      * @param asked the pieces of its order
      */
-    void answer(String client, List<CatalogRecord> asked, Iterator<FindReply> replies) {
+    void answer(
+            ClusterState state,
+            String client,
+            List<CatalogRecord> asked,
+            Iterator<FindReply> replies) {
         FindSummary summary =
                 replies.hasNext() ? replies.next().getSummary() : FindSummary.getDefaultInstance();
         BitSet searched =
                 BitSet.valueOf(summary.getSearched().asReadOnlyByteBuffer()).get(0, asked.size());
-        List<Moment> times = asked.stream().map(row -> Moment.of(row.backupTimeMicros())).toList();
+        List<BackupFacts> facts =
+                asked.stream().map(row -> BackupFactsReader.of(state, row)).toList();
         int turn = 0;
         for (long bytes = 0; turn < limit && bytes < MAX_BYTES && replies.hasNext(); turn++) {
             FoundPath path = replies.next().getPath();
@@ -109,7 +115,7 @@ final class SearchResultMerger {
                         "Its agent sent an unexpected response. Check that machine");
                 return;
             }
-            keep(new Ranked(hit(client, path, asked, times, searched), fit, turn));
+            keep(new Ranked(hit(client, path, asked, facts, searched), fit, turn));
         }
         count(
                 turn == 0 ? 0 : Math.clamp(summary.getPaths(), turn, Integer.MAX_VALUE) - turn,
@@ -153,7 +159,7 @@ final class SearchResultMerger {
             String client,
             FoundPath found,
             List<CatalogRecord> asked,
-            List<Moment> times,
+            List<BackupFacts> facts,
             BitSet searched) {
         String path =
                 found.getPath().isEmpty() ? "/" : PathEscaper.of(found.getPath().toByteArray());
@@ -169,12 +175,13 @@ final class SearchResultMerger {
                                                         -LAST_MICROS,
                                                         LAST_MICROS)),
                                         asked.get(v.getNewest()).piece(),
-                                        times.get(v.getOldest()),
-                                        times.get(v.getNewest()),
-                                        Math.clamp(v.getPieces(), 1, asked.size())))
+                                        Moment.of(facts.get(v.getOldest()).timeMicros()),
+                                        Moment.of(facts.get(v.getNewest()).timeMicros()),
+                                        Math.clamp(v.getPieces(), 1, asked.size()),
+                                        facts.get(v.getNewest()).label().word()))
                         .toList();
         int later = searched.previousSetBit(found.getVersions(0).getNewest() - 1);
-        while (later >= 0 && !covers(asked.get(later), path)) {
+        while (later >= 0 && !facts.get(later).showsDeletionOf(path)) {
             later = searched.previousSetBit(later - 1);
         }
         return new FoundView.Hit(
@@ -182,14 +189,7 @@ final class SearchResultMerger {
                 path,
                 versions,
                 Math.clamp(found.getAllVersions(), versions.size(), asked.size()),
-                later < 0 ? null : times.get(later));
-    }
-
-    private static boolean covers(CatalogRecord piece, String path) {
-        return piece.optional()
-                .getOrDefault(CatalogRecord.SOURCES, piece.dataPiece())
-                .lines()
-                .anyMatch(source -> ClientResource.isIn(path, Source.path(source)));
+                later < 0 ? null : Moment.of(facts.get(later).timeMicros()));
     }
 
     private synchronized void keep(Ranked ranked) {

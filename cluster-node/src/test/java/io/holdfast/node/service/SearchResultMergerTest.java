@@ -61,6 +61,7 @@ class SearchResultMergerTest {
 
     private void answer(String client, FindSummary.Builder summary, Stream<FoundPath> paths) {
         found.answer(
+                ClusterState.empty(),
                 client,
                 pieces,
                 Stream.concat(

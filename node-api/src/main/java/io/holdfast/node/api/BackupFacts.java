@@ -1,6 +1,7 @@
 package io.holdfast.node.api;
 
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -109,6 +111,12 @@ public record BackupFacts(
         return fields.getOrDefault(UNCONFIRMED, "").lines().toList();
     }
 
+    /** Whether a path was deleted if this backup does not have it. */
+    public boolean showsDeletionOf(String path) {
+        Predicate<String> covers = source -> ClientResource.isIn(path, Source.path(source));
+        return sources().stream().anyMatch(covers) && unconfirmed().stream().noneMatch(covers);
+    }
+
     /** The site of the machine that was backed up: DR for a stand-in. Empty if the row does not say. */
     public Optional<Site> machine() {
         if (fields.containsKey(MACHINE) || fields.containsKey(OWN_AGENT)) {
@@ -117,6 +125,11 @@ public record BackupFacts(
         return Stream.of(Site.LOCAL, Site.DR)
                 .filter(site -> fields.getOrDefault("epoch", "").endsWith("." + site.word()))
                 .findFirst();
+    }
+
+    /** Whether the data is known to come from the client's machine at a site. An import's is not. */
+    public boolean isOf(Site site) {
+        return !fields.containsKey(CatalogRecord.IMPORTED) && machine().equals(Optional.of(site));
     }
 
     /** The machine as lists show it: {@code db1.example}, {@code stand-in 10.50.4.22}, or {@code -}. */

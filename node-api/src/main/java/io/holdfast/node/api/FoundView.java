@@ -3,6 +3,7 @@ package io.holdfast.node.api;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,7 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
      * @param first when the oldest of them was made
      * @param last when the newest was
      * @param backups how many have it
+     * @param label of {@code piece}, as {@link BackupLabel#word}; absent from nodes before 0.4
      */
     public record Version(
             boolean folder,
@@ -57,7 +59,28 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
             UUID piece,
             Moment first,
             Moment last,
-            int backups) {}
+            int backups,
+            @Nullable String label) {
+        /** A version whose backup's label is unknown. */
+        public Version(
+                boolean folder,
+                long size,
+                Moment modified,
+                UUID piece,
+                Moment first,
+                Moment last,
+                int backups) {
+            this(folder, size, modified, piece, first, last, backups, null);
+        }
+
+        /** The label in brackets, to follow the time of {@link #last}; empty unless that backup may have wrong data. */
+        public String warning() {
+            return Stream.of(BackupLabel.values())
+                            .anyMatch(one -> one.isWarning() && one.word().equals(label))
+                    ? " (" + label + ")"
+                    : "";
+        }
+    }
 
     /** A client of which not everything was searched, and a sentence that says why. */
     public record Gap(String client, Cause cause, String message) {}
