@@ -46,6 +46,9 @@ class MachineInServiceIT {
         assertThat(restored()).isEqualTo("december");
         assertThat(restored("--last-clean")).isEqualTo("december");
         assertThat(fromStore("d1")).isEqualTo("december");
+        assertThat(cluster.says(0, "versions", "crit:" + cluster.source + "/f"))
+                .containsPattern("unconfirmed +" + stale.piece());
+        assertThat(cluster.says(0, "find", "f", "--client", "crit")).contains("(unconfirmed)");
 
         cluster.sh("echo written to >>source/f");
         restoreInPlace("--dry-run");
@@ -124,6 +127,23 @@ class MachineInServiceIT {
 
         assertThat(dr.pieces().getFirst().facts().label()).isEqualTo(BackupLabel.UNCONFIRMED);
         assertThat(restored()).isEqualTo("at dr");
+    }
+
+    @Test
+    void aRestoredFolderDoesNotConfirmTheOutdatedOneBesideIt() throws Exception {
+        cluster.sh("mkdir -p srv/a srv/b; echo december | tee srv/a/f >srv/b/f");
+        Path srv = cluster.folder.resolve("srv");
+        cluster.says(0, "backup", "crit", "--source", srv + "/b");
+        cluster.says(0, "backup", "crit", "--source", srv + "/a");
+        cluster.awaitAllProtected();
+        cluster.loseLocalSiteAndFailOver();
+        cluster.sh("rm -r srv/a; cp -a march/f srv/b");
+        cluster.says(0, "restore", "crit:" + srv + "/a", "--target", srv + "/a");
+        cluster.says(0, "backup", "crit", "--source", srv + "/a");
+        cluster.says(0, "backup", "crit", "--source", srv.toString());
+
+        cluster.says(0, "restore", "crit:" + srv + "/b", "--target", srv + "-b");
+        assertThat(Path.of(srv + "-b", "f")).hasContent("december");
     }
 
     private void switchover(String site) throws Exception {

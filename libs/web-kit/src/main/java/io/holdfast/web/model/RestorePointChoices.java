@@ -72,7 +72,7 @@ public record RestorePointChoices(
     public static String details(PieceView backup) {
         BackupFacts facts = backup.facts();
         return Sizes.of(backup.sizeBytes())
-                + (facts.machine().equals(Optional.of(Site.DR)) ? ", stand-in, " : ", ")
+                + (facts.isOf(Site.DR) ? ", stand-in, " : ", ")
                 + facts.labelWords();
     }
 }

@@ -2,23 +2,19 @@ package io.holdfast.node.jobs;
 
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupFacts;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.state.BackupFactsReader;
-import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -30,30 +26,6 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
 
     /** Bounds the pieces that are added to a ticket. */
     private static final int MAX_BASELINES = 8;
-
-    /** The newest backup that is confirmed for a source, or else for a part of it. @throws ApiException if no catalog can tell */
-    Optional<CatalogRow> lastConfirmed(String source) {
-        BackupQuery query = BackupQuery.UNDATED.containing(source);
-        return query.choose(history(), this::facts)
-                .backup()
-                .or(() ->
-                        history()
-                                .filter(row ->
-                                        BackupQuery.UNDATED.allows(facts(row))
-                                                && facts(row).sources().stream()
-                                                        .anyMatch(part ->
-                                                                ClientResource.isIn(part, source)))
-                                .findFirst());
-    }
-
-    private Stream<CatalogRow> history() {
-        return new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
-                .history(backup.client());
-    }
-
-    private BackupFacts facts(CatalogRow row) {
-        return BackupFactsReader.of(lookup.state(), row.record());
-    }
 
     /** Adds the comparisons to an order, and their pieces to its ticket. */
     void addTo(BackupOrder.Builder order, TicketBody.Builder ticket) {
@@ -86,48 +58,52 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
                                 .map(job -> job.pieceHeader().orElseThrow())
                                 .distinct()
                                 .toList()));
-        if (JobMachine.isOther(backup)) {
+        if (JobMachine.isOther(backup) || unconfirmed.isEmpty()) {
             return;
         }
-        Set<ChunkId> baselines = new LinkedHashSet<>();
-        for (String source : unconfirmed) {
-            baseline(source)
-                    .filter(row ->
-                            baselines.size() < MAX_BASELINES || baselines.contains(row.header()))
-                    .ifPresent(row -> {
-                        baselines.add(row.header());
-                        // On a machine that was behind, a newer file may be an outdated one that
-                        // was written to.
-                        boolean wasBehind =
-                                ownSinceTakeover.stream()
-                                        .anyMatch(job ->
-                                                MissingSourceDetector.sources(job)
-                                                        .contains(source));
-                        order.addBaselinesBuilder()
-                                .setSource(source)
-                                .setPieceHeader(WireCodec.bytes(row.header()))
-                                .setAllowChanged(!wasBehind);
-                    });
+        Set<ChunkId> pieces = new LinkedHashSet<>();
+        for (ConfirmedBackups.Baseline baseline : baselines(unconfirmed)) {
+            if (pieces.size() < MAX_BASELINES || pieces.contains(baseline.header())) {
+                pieces.add(baseline.header());
+                // On a machine that was behind, a newer file may be an outdated one that was
+                // written to.
+                boolean wasBehind =
+                        ownSinceTakeover.stream()
+                                .flatMap(job -> MissingSourceDetector.sources(job).stream())
+                                .anyMatch(source ->
+                                        ClientResource.isIn(baseline.path(), source)
+                                                || ClientResource.isIn(source, baseline.path()));
+                order.addBaselinesBuilder()
+                        .setSource(baseline.path())
+                        .setPieceHeader(WireCodec.bytes(baseline.header()))
+                        .setAllowChanged(!wasBehind);
+            }
         }
-        WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES).forEach(baselines::remove);
-        ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(List.copyOf(baselines))));
+        WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES).forEach(pieces::remove);
+        ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(List.copyOf(pieces))));
     }
 
     /** Empty while the other machine's first backup since the takeover runs: it may have more than its last one. */
-    private Optional<CatalogRow> baseline(String source) {
+    private List<ConfirmedBackups.Baseline> baselines(List<String> sources) {
+        boolean otherRuns = OtherMachineBackups.isRunning(lookup.state(), backup.client());
+        Site machine = JobMachine.of(backup, JobPlanner.clientOf(lookup, backup).view());
         try {
-            return lastConfirmed(source)
-                    .filter(row ->
-                            !OtherMachineBackups.isRunning(lookup.state(), backup.client())
+            ConfirmedBackups confirmed = ConfirmedBackups.read(lookup, peers, backup.client());
+            return sources.stream()
+                    .flatMap(source -> confirmed.contesting(source, machine).stream())
+                    .filter(last ->
+                            !otherRuns
                                     || backup.epoch()
                                             .toString()
-                                            .equals(row.record().optional().get("epoch")));
+                                            .equals(last.facts().fields().get("epoch")))
+                    .limit(ClientResource.MOST_SOURCES)
+                    .toList();
         } catch (ApiException e) {
             LOG.warn(
                     "Job {} is not compared with the other machine: {}",
                     backup.id(),
                     e.getMessage());
-            return Optional.empty();
+            return List.of();
         }
     }
 }

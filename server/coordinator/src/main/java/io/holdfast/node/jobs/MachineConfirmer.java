@@ -1,25 +1,22 @@
 package io.holdfast.node.jobs;
 
+import com.google.common.base.Suppliers;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
-import io.holdfast.node.api.BackupQuery;
-import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -44,57 +41,42 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                                                 ::isReplicated));
     }
 
-    /** Confirms the sources whose last confirmed backup, if there is any, is of this same machine. */
+    /** Confirms the sources whose last confirmed backups, if there are any, are all of this same machine. */
     void confirmUncontested(JobRecord backup) throws InterruptedException {
-        ComparisonPlanner planner = new ComparisonPlanner(lookup(), peers, backup);
+        Function<String, List<String>> contested = contestedParts(backup);
         confirm(
                 backup,
                 backup.openedMicros(),
-                () ->
-                        unconfirmed(backup)
-                                .filter(source ->
-                                        Stream.concat(
-                                                        planner
-                                                                .lastConfirmed(source)
-                                                                .map(CatalogRow::record)
-                                                                .stream(),
-                                                        recorded(backup.client(), source))
-                                                .max(
-                                                        Comparator.comparingLong(
-                                                                CatalogRecord::backupTimeMicros))
-                                                .filter(last ->
-                                                        !BackupFacts.of(last)
-                                                                .machine()
-                                                                .equals(
-                                                                        Optional.of(
-                                                                                machineOf(backup))))
-                                                .isEmpty()));
+                () -> unconfirmed(backup).filter(source -> contested.apply(source).isEmpty()));
     }
 
-    /** The cluster state also knows backups that have not left the lost site. */
-    private Stream<CatalogRecord> recorded(UUID client, String source) {
-        ClusterState state = store.state();
-        return state.jobsOf(client).stream()
-                .filter(JobRecord::isLiveBackup)
-                .flatMap(job -> job.row().stream())
-                .filter(row ->
-                        BackupQuery.UNDATED
-                                .containing(source)
-                                .allows(BackupFactsReader.of(state, row)))
-                .limit(1);
+    /** The function reads the catalogs at its first call. */
+    private Function<String, List<String>> contestedParts(JobRecord backup) {
+        Supplier<ConfirmedBackups> confirmed =
+                Suppliers.memoize(() -> ConfirmedBackups.read(lookup(), peers, backup.client()));
+        return source ->
+                confirmed.get().contesting(source, machineOf(backup)).stream()
+                        .map(ConfirmedBackups.Baseline::path)
+                        .toList();
+    }
+
+    private static boolean isUpToDate(List<String> parts, Outcome outcome) {
+        return !parts.isEmpty() && outcome.getUpToDateList().containsAll(parts);
     }
 
     /** Confirms what a job that has succeeded proves. */
     void confirmBy(JobRecord job, Outcome outcome) throws InterruptedException {
         if (job.isLiveBackup() && !JobMachine.isOther(job)) {
+            Function<String, List<String>> contested = contestedParts(job);
             confirm(
                     job,
                     job.openedMicros(),
                     () ->
                             unconfirmed(job)
                                     .filter(source ->
-                                            outcome.getUpToDateList().contains(source)
-                                                    || runsOnRestoredFolder(job, source, outcome)));
+                                            runsOnRestoredFolder(job, source, outcome)
+                                                    || isUpToDate(
+                                                            contested.apply(source), outcome)));
         } else if (job.isRestore()) {
             // A backup that began during the restore may have read half of it.
             long after =
