@@ -70,7 +70,9 @@ class SurvivorsIT extends ConsoleFixture {
                 "own agents answer for 3 of 3 clients without a stand-in: alive, db, dead");
         assertThat(says("failover --dry-run"))
                 .contains("resumes: alive, db, dead", "SUSPENDED barred", "allows stand-ins only");
-        assertThat(says("rehearse").lines().filter(line -> line.contains("own agent answers DR")))
+        String rehearsal = says("rehearse");
+        assertThat(rehearsal).contains("3 more as long as they survive");
+        assertThat(rehearsal.lines().filter(line -> line.contains("own agent answers DR")))
                 .map(line -> line.strip().split(" ")[0])
                 .containsExactly("alive", "db", "dead");
     }
@@ -152,6 +154,11 @@ class SurvivorsIT extends ConsoleFixture {
         holdfast(own("restore alive --target @new"));
         assertThat(temp.resolve("new/file")).hasContent("at DR");
         holdfast(own("backup alive --wait-for dr-data"));
+
+        awaitStatus("\"SYNC\"");
+        assertThat(says("switchover --to dr --yes"))
+                .contains("have an address now", "SUSPENDED barred")
+                .doesNotContain("?READ", "Refused");
     }
 
     private Map<String, String> states() throws IOException {

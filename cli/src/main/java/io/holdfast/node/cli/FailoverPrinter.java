@@ -212,6 +212,13 @@ final class FailoverPrinter {
     }
 
     private static void rewritten(StringBuilder text, List<IdentifierView> identifiers) {
+        if (!Verbose.isOn()) {
+            long usable = identifiers.stream().filter(one -> one.physical() != null).count();
+            text.append(
+                    "  identifiers: %d of %d have an address now; --verbose lists them\n"
+                            .formatted(usable, identifiers.size()));
+            return;
+        }
         for (IdentifierView identifier : identifiers) {
             text.append("  ").append(identifier.logical()).append("\n    -> ");
             text.append(

@@ -434,7 +434,7 @@ public final class NodeApiService implements CoreApi {
                                 request.operation(), leader, () -> leader.switchover(request)),
                 () -> {
                     requireNew(request);
-                    return site.switchover(request);
+                    return survivors.completed(site.switchover(request));
                 });
     }
 

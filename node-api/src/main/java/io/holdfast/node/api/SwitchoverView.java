@@ -37,4 +37,21 @@ public record SwitchoverView(
         resumed = List.copyOf(resumed);
         suspended = List.copyOf(suspended);
     }
+
+    /** The same report, with a later state of the clients. */
+    public SwitchoverView withClients(
+            List<IdentifierView> rewritten, List<SuspendedView> suspended) {
+        return new SwitchoverView(
+                operation,
+                steps,
+                from,
+                to,
+                previousEpoch,
+                epoch,
+                previousLineage,
+                lineage,
+                rewritten,
+                resumed,
+                suspended);
+    }
 }

@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.PreflightView;
+import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
@@ -203,6 +204,18 @@ public final class SurvivorMonitor implements AutoCloseable {
                 ApiViewFactory.rewritten(after),
                 ApiViewFactory.goOn(after, site),
                 ApiViewFactory.suspended(after, site));
+    }
+
+    /** Completes the report of a switchover to DR with the clients that answer DR at once. */
+    public SwitchoverView completed(SwitchoverView view) {
+        if (!view.to().equals(Site.DR.word())) {
+            return view;
+        }
+        int possible = StateQueries.in(log.state()).possibleSurvivors().size();
+        await(System.nanoTime(), () -> log.state().survivors().size() >= possible);
+        StateQueries after = StateQueries.in(log.state());
+        return view.withClients(
+                ApiViewFactory.rewritten(after), ApiViewFactory.suspended(after, Site.DR));
     }
 
     private void await(long began, BooleanSupplier done) {
