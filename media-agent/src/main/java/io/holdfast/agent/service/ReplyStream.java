@@ -1,5 +1,6 @@
 package io.holdfast.agent.service;
 
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.transport.wire.RpcErrors;
@@ -33,8 +34,13 @@ final class ReplyStream<T> {
         while (!gone && !call.isReady()) {
             wait(1_000);
         }
-        if (!gone) {
-            call.onNext(message);
+        try {
+            if (!gone) {
+                call.onNext(message);
+            }
+        } catch (StatusRuntimeException e) {
+            // The call was closed because its peer is revoked, as by a key rotation.
+            leave();
         }
         return !gone;
     }
