@@ -6,7 +6,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterFolderLayout;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.JobKind;
 import io.holdfast.transport.auth.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -140,7 +140,7 @@ final class KeyRotateCommand extends ApiCommand {
         return cluster
                 .write(api -> api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, MAX_JOBS)))
                 .stream()
-                .filter(job -> WalSource.LEVEL.equals(job.level()))
+                .filter(job -> job.jobKind() == JobKind.LOG)
                 .map(JobView::id)
                 .collect(Collectors.toSet());
     }

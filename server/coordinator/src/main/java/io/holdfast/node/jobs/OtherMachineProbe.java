@@ -7,9 +7,6 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -51,15 +48,9 @@ public final class OtherMachineProbe {
             return false;
         }
         Endpoint agent = isOriginal ? view.address() : view.drAddress().get();
-        try (Socket socket = new Socket()) {
-            // A roaming agent is reached through its tunnel.
-            if (!(isOriginal && view.roaming())) {
-                socket.connect(
-                        new InetSocketAddress(agent.host(), agent.requirePort()), CONNECT_MILLIS);
-            }
-        } catch (IOException e) {
-            return false;
-        }
-        return peers.answers(agent, client.id(), lookup.state().epoch().site().peer(), HANDSHAKE);
+        // A roaming agent is reached through its tunnel.
+        return ((isOriginal && view.roaming()) || NodeRpcClients.listens(agent, CONNECT_MILLIS))
+                && peers.answers(
+                        agent, client.id(), lookup.state().epoch().site().peer(), HANDSHAKE);
     }
 }

@@ -152,9 +152,13 @@ public final class NodeRpcClients implements AutoCloseable {
 
     /** Whether anything accepts a TCP connection at an agent's address. */
     public static boolean listens(Endpoint agent) {
+        return listens(agent, CONNECT_MILLIS);
+    }
+
+    /** As above, with another timeout. */
+    public static boolean listens(Endpoint agent, int timeoutMillis) {
         try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(agent.host(), agent.requirePort()), CONNECT_MILLIS);
+            socket.connect(new InetSocketAddress(agent.host(), agent.requirePort()), timeoutMillis);
             return true;
         } catch (IOException e) {
             return false;
