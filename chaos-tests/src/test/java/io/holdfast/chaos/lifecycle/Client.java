@@ -10,6 +10,9 @@ enum Client {
     DB(SourceKind.POSTGRES),
     VM(SourceKind.DISK),
     WIKI(SourceKind.SQLITE),
+    CRM(SourceKind.MARIADB),
+    GUEST(SourceKind.LIBVIRT),
+    DRIVE(SourceKind.RCLONE),
     /** Absent at the start of a drawn sequence, so that it can be added at either site or both. */
     SHOP(SourceKind.FILES);
 

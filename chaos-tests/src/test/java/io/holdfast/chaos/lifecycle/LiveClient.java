@@ -31,6 +31,7 @@ final class LiveClient {
     private final SourceKind kind;
     private final LiveCluster cluster;
     private final Commands commands;
+    private final SourceServers servers;
     private final Map<Backup, Stored> stored = new HashMap<>();
     private String name;
 
@@ -45,6 +46,7 @@ final class LiveClient {
         this.cluster = cluster;
         kind = client.id.kind;
         commands = cluster.commands;
+        servers = new SourceServers(cluster);
         name = client.id.toString();
         enrolledAs = name;
     }
@@ -97,6 +99,7 @@ final class LiveClient {
     void add() throws Exception {
         uninstall();
         empty(folder());
+        servers.start(kind, folder());
         List<String> options =
                 new ArrayList<>(List.of("--address", cluster.newHost(Site.LOCAL) + ":3456"));
         if (client.id.hasStandIn()) {
@@ -169,6 +172,8 @@ final class LiveClient {
 
     void startAgent(Site machine) throws IOException {
         if (!cluster.processes.alive().contains("agent-" + agent(machine))) {
+            servers.configure(
+                    kind, folder(), cluster.launch.programs().agentConfig(agent(machine)));
             cluster.launch.agent(agent(machine));
         }
     }

@@ -243,6 +243,9 @@ final class LiveCluster implements AutoCloseable {
         Commands.delete(node(Site.LOCAL));
         Files.createDirectories(store.getParent());
         Files.move(launch.store(Site.DR.node), store);
+        // The root CA is kept away from both sites.
+        Path root = home.resolve("operator/root");
+        Path keptRoot = Files.move(root, folder.resolve("root"));
         for (String lost : List.of("nodes/" + Site.DR.node, "operator", "ca", "resources.json")) {
             Commands.delete(home.resolve(lost));
         }
@@ -256,6 +259,7 @@ final class LiveCluster implements AutoCloseable {
                         .succeeded()) {
             recoverNode(Site.LOCAL, "--store", store, passphrase()).orFail();
         }
+        Files.move(keptRoot, root);
         launch.server(Site.LOCAL.node);
         await("status", Map.of("role", "ACTIVE", "leader", Site.LOCAL.node));
         Commands.retry(
@@ -268,6 +272,14 @@ final class LiveCluster implements AutoCloseable {
                                         passphrase())
                                 .orFail());
         rejoin(Site.DR);
+        // A store has no packages.
+        if (Files.exists(methodPackage())) {
+            commands.eventually("method", "add", methodPackage());
+        }
+    }
+
+    Path methodPackage() {
+        return folder.resolve("rclone.zip");
     }
 
     private Commands.Result recoverNode(Site site, Object... options) throws IOException {

@@ -5,11 +5,15 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.common.base.Joiner;
 import com.google.common.io.MoreFiles;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** How each kind of source keeps {@link Data} in a folder. */
@@ -84,6 +88,104 @@ enum SourceKind {
             return Commands.system("sqlite3", folder.resolve("wiki.db"), SELECT);
         }
     },
+    /** Restored as the dump's files. */
+    MARIADB {
+        @Override
+        String source(Path folder) {
+            return "mariadb://crm";
+        }
+
+        @Override
+        String target(Path folder) {
+            return folder.toString();
+        }
+
+        @Override
+        void write(Path folder, Data data) throws IOException {
+            SourceServers.mariaDb(
+                    folder,
+                    "CREATE TABLE IF NOT EXISTS crm.writes (n int PRIMARY KEY); INSERT IGNORE INTO crm.writes VALUES (%s)"
+                            .formatted(Joiner.on("), (").join(data.writes())));
+        }
+
+        @Override
+        String read(Path folder) throws IOException {
+            return Pattern.compile("\\((\\d+)\\)[,;]")
+                    .matcher(Files.readString(folder.resolve("dump.sql")))
+                    .results()
+                    .map(row -> row.group(1))
+                    .collect(Collectors.joining("\n"));
+        }
+    },
+
+    /** A running guest, so that backups read only the changed blocks. Each write marks the block of its number. */
+    LIBVIRT {
+        @Override
+        String source(Path folder) {
+            return "libvirt://guest";
+        }
+
+        @Override
+        String target(Path folder) {
+            return DISK.target(folder) + "?disk:vda";
+        }
+
+        @Override
+        void write(Path folder, Data data) throws IOException {
+            for (int write : data.writes()) {
+                Path written = folder.resolve("written" + write);
+                if (!Files.exists(written)) {
+                    SourceServers.guestIo(
+                            folder, "write -P 1 %d 512".formatted(write * GUEST_BLOCK));
+                    Files.createFile(written);
+                }
+            }
+        }
+
+        @Override
+        String read(Path folder) throws IOException {
+            List<Long> marked = new ArrayList<>();
+            try (RandomAccessFile disk =
+                    new RandomAccessFile(folder.resolve("disk.raw").toFile(), "r")) {
+                for (long at = 0; at < disk.length(); at += GUEST_BLOCK) {
+                    disk.seek(at);
+                    if (disk.read() != 0) {
+                        marked.add(at / GUEST_BLOCK);
+                    }
+                }
+            }
+            return Joiner.on('\n').join(marked);
+        }
+    },
+
+    /** A pushed method. Restored as files. */
+    RCLONE {
+        @Override
+        String source(Path folder) {
+            return "rclone://drive:" + folder.getFileName();
+        }
+
+        @Override
+        String target(Path folder) {
+            return folder.toString();
+        }
+
+        @Override
+        void write(Path folder, Data data) throws IOException {
+            FILES.write(folder, data);
+        }
+
+        @Override
+        String read(Path folder) throws IOException {
+            return FILES.read(folder);
+        }
+
+        @Override
+        String contents(Data data) {
+            return FILES.contents(data);
+        }
+    },
+
     POSTGRES {
         @Override
         String source(Path folder) {
@@ -108,6 +210,8 @@ enum SourceKind {
 
     /** Twice as many as ransomware detection needs. */
     private static final int DOCUMENTS = 40;
+
+    private static final int GUEST_BLOCK = 16 << 10;
 
     private static final String SELECT = "SELECT n FROM writes ORDER BY n";
 

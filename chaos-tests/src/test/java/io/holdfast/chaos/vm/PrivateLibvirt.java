@@ -31,11 +31,17 @@ public final class PrivateLibvirt implements AutoCloseable {
         }
     }
 
+    /** Its guests end with it. */
+    public Process process() {
+        return daemon;
+    }
+
     public Path folder() {
         return folder;
     }
 
-    private String uri() {
+    /** The address of the daemon of a folder. */
+    public static String uri(Path folder) {
         return "qemu+unix:///system?socket=" + folder + "/libvirt-sock";
     }
 
@@ -43,7 +49,7 @@ public final class PrivateLibvirt implements AutoCloseable {
     public void serve(Path agentConfig) throws IOException {
         Files.writeString(
                 Files.createDirectories(agentConfig.resolveSibling("data")).resolve("libvirt.conf"),
-                "uri = %s\nimages = %s\nscratch = %s\n".formatted(uri(), folder, folder));
+                "uri = %s\nimages = %s\nscratch = %s\n".formatted(uri(folder), folder, folder));
     }
 
     /**
@@ -86,7 +92,7 @@ public final class PrivateLibvirt implements AutoCloseable {
                 new ProcessBuilder("bash", "-ec", "PATH=$PATH:/usr/sbin:/sbin; " + script)
                         .directory(folder.toFile())
                         .redirectErrorStream(true);
-        shell.environment().put("LIBVIRT_DEFAULT_URI", uri());
+        shell.environment().put("LIBVIRT_DEFAULT_URI", uri(folder));
         Process process = shell.start();
         String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
         if (process.onExit().join().exitValue() != 0) {
