@@ -2,7 +2,9 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.wire.PoolFinding;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,8 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
@@ -30,9 +30,6 @@ final class StatusCommand extends ApiCommand {
 
     /** More are counted, and not listed: what matters would scroll away. */
     private static final int MOST_CLIENTS = 50;
-
-    private static final Pattern OF_MEMBER =
-            Pattern.compile("storage (\\S+) of its pool( does not answer)?");
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
@@ -95,7 +92,7 @@ final class StatusCommand extends ApiCommand {
         // A backup that failed because its agent is down says so already.
         Set<String> down =
                 s.needs().stream()
-                        .filter(n -> n.what().contains("FAILED, \"The agent did not answer"))
+                        .filter(n -> EndReason.AGENT_UNREACHABLE.word().equals(n.reason()))
                         .map(StatusView.Need::subject)
                         .collect(Collectors.toSet());
         Map<String, List<StatusView.Need>> kinds = new LinkedHashMap<>();
@@ -266,7 +263,8 @@ final class StatusCommand extends ApiCommand {
 
     /** A finding about a site's store may be about one member of its pool, or say only that one is away. */
     static boolean isDamageOf(Set<String> nodes, String finding) {
-        Matcher member = OF_MEMBER.matcher(finding);
-        return !member.find() || nodes.contains(member.group(1)) && member.group(2) == null;
+        return PoolFinding.parse(finding)
+                .map(member -> nodes.contains(member.node()) && !member.silent())
+                .orElse(true);
     }
 }

@@ -1894,8 +1894,9 @@ class CommandTest {
                         new StatusView.Need(
                                 "failed-backup",
                                 "client a",
-                                "a FAILED, \"The agent did not answer\"",
-                                "x"),
+                                "a FAILED, \"No answer\"",
+                                "x",
+                                "agent-unreachable"),
                         new StatusView.Need("agent-silent", "client a", "a is down", "x"),
                         new StatusView.Need(
                                 "failed-backup", "client b", "b FAILED, \"No space\"", "x"),

@@ -152,7 +152,10 @@ public final class PackageReceiver {
             } catch (GeneralSecurityException | FormatException e) {
                 refused.add(
                         LogSanitizer.of(
-                                "Refused the statement about " + subject + ": " + e.getMessage(),
+                                "Refused the statement about"
+                                        + SignedAdminStatement.subjectTag(subject)
+                                        + " "
+                                        + e.getMessage(),
                                 300));
             }
         }

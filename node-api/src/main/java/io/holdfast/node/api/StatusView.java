@@ -1,6 +1,7 @@
 package io.holdfast.node.api;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.holdfast.standard.EndReason;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -180,8 +181,15 @@ public record StatusView(
      * @param subject what it is about: {@code client db1}, {@code node d1}
      * @param what is the case, in a sentence without its full stop
      * @param next the command to run next
+     * @param reason why the job that it is about has ended, as {@link EndReason#word}; absent without such a job
      */
-    public record Need(String kind, String subject, String what, String next) {
+    public record Need(
+            String kind, String subject, String what, String next, @Nullable String reason) {
+        /** A problem that is about no job. */
+        public Need(String kind, String subject, String what, String next) {
+            this(kind, subject, what, next, null);
+        }
+
         /** All of it in one line. */
         public String line() {
             return what + ". Next: " + next;

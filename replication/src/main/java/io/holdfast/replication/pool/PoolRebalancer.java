@@ -18,6 +18,7 @@ import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.storage.client.PoolResponses;
+import io.holdfast.transport.wire.PoolFinding;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -209,18 +210,17 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         List<String> sentences = new ArrayList<>();
         for (String node : PoolSyncStatus.toldBy(self, pool.get(), this::isSilent)) {
             sentences.add(
-                    "storage "
-                            + node
-                            + " of its pool does not answer. The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages");
+                    new PoolFinding(node, true)
+                            .text(
+                                    "The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages"));
         }
         List<String> hurts = result.hurts();
         if (!hurts.isEmpty()) {
             sentences.addAll(ofSelf(hurts));
         } else if (healing) {
             sentences.add(
-                    "storage "
-                            + self
-                            + " of its pool lacks chunks; they are being repaired from the other site");
+                    new PoolFinding(self, false)
+                            .text("lacks chunks; they are being repaired from the other site"));
         }
         return sentences;
     }
@@ -231,7 +231,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     }
 
     private List<String> ofSelf(List<String> said) {
-        return said.stream().map(one -> "storage " + self + " of its pool " + one).toList();
+        return said.stream().map(new PoolFinding(self, false)::text).toList();
     }
 
     private boolean isSilent(String node) {

@@ -137,4 +137,9 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
                                 .sorted()
                                 .collect(Collectors.joining(" ")));
     }
+
+    /** Marks the subject in an agent's refusal of a statement. Agents of all releases send this format. */
+    public static String subjectTag(String subject) {
+        return " " + subject + ":";
+    }
 }

@@ -120,7 +120,10 @@ final class MethodPusher {
                                 rollout.packages().stream().map(p -> "vendor " + p.vendor()))
                         .toList();
         return refused.stream()
-                .filter(why -> subjects.stream().anyMatch(s -> why.contains(" " + s + ":")))
+                .filter(why ->
+                        subjects.stream()
+                                .map(SignedAdminStatement::subjectTag)
+                                .anyMatch(why::contains))
                 .findFirst()
                 .map(AgentReportTruncator::quoted);
     }

@@ -524,11 +524,9 @@ public final class StateQueries {
         for (Client client : clients()) {
             if (site == Site.DR && isSurvivor(client)) {
                 reasons.put(client.id(), StateCommand.SetSuspended.SURVIVOR);
-            } else {
+            } else if (unbacked(client, site).isPresent()) {
                 // The keyword alone: the entry lists a whole fleet.
-                unbacked(client, site)
-                        .ifPresent(why ->
-                                reasons.put(client.id(), why.substring(0, why.indexOf(':'))));
+                reasons.put(client.id(), client.view().retired() ? "RETIRED" : "SUSPENDED_IN_DR");
             }
         }
         return new StateCommand.SetSuspended(reasons);

@@ -251,7 +251,7 @@ public final class BackupFreshness {
     }
 
     private static Run run(JobRecord job) {
-        return new Run(job.id().toString(), job.state().name(), job.message());
+        return new Run(job.id().toString(), job.state().name(), job.reason(), job.message());
     }
 
     private static Fact fact(

@@ -73,7 +73,8 @@ final class ClientHealthChecks {
                                 ? "holdfast jobs"
                                 : f.run()
                                         .map(run -> "holdfast jobs " + run.job())
-                                        .orElse("holdfast backup " + f.client())));
+                                        .orElse("holdfast backup " + f.client()),
+                        f.run().map(run -> run.reason().word()).orElse(null)));
     }
 
     static Need away(ClientResource roaming, long goodMicros, boolean revoked) {
@@ -128,7 +129,8 @@ final class ClientHealthChecks {
                         + time(f.beganMicros())
                         + " "
                         + f.run().words(),
-                "holdfast jobs " + f.run().job());
+                "holdfast jobs " + f.run().job(),
+                f.run().reason().word());
     }
 
     static Need leftOut(Fact.LeftOut f) {

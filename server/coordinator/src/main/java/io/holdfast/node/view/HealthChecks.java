@@ -14,6 +14,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.HandshakeLimiter.Flood;
@@ -64,7 +65,7 @@ public final class HealthChecks {
      * @param job its id
      * @param message whoever owns the client may have written it
      */
-    record Run(String job, String state, String message) {
+    record Run(String job, String state, EndReason reason, String message) {
         /** In one short line. What the client says is marked as such, so that it cannot pass for our advice. */
         String words() {
             String said = message.replaceAll("[\\s\"]+", " ").strip();

@@ -9,6 +9,7 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.ClientBudgets;
@@ -142,7 +143,7 @@ class HealthChecksTest {
                 "db1",
                 good.isEmpty() ? 0 : at(good),
                 at("2026-03-04T02:30:00Z"),
-                run.map(said -> new HealthChecks.Run("JOB", "FAILED", said)),
+                run.map(said -> new HealthChecks.Run("JOB", "FAILED", EndReason.OTHER, said)),
                 open);
     }
 
@@ -177,6 +178,7 @@ class HealthChecksTest {
                                 new HealthChecks.Run(
                                         "JOB",
                                         "COMPLETE_WITH_WARNINGS",
+                                        EndReason.OTHER,
                                         "Source /b is not there")));
         assertThat(need.kind()).isEqualTo("failed-backup");
         assertThat(need.line())
