@@ -33,6 +33,7 @@ final class LiveCluster implements AutoCloseable {
     private final List<Path> passphrases = new ArrayList<>();
 
     private Path passphrase;
+    private Path rootPassphrase;
     private int lastHost = 1;
 
     LiveCluster(Path results) throws IOException {
@@ -62,6 +63,9 @@ final class LiveCluster implements AutoCloseable {
                         newHost(Site.DR),
                         passphrase())
                 .orFail();
+        // The root CA goes offline, as init asks.
+        Files.move(home.resolve("root"), folder.resolve("root"));
+        rootPassphrase = passphrase;
         for (Site site : Site.values()) {
             Files.writeString(
                     launch.programs().serverConfig(site.node),
@@ -108,6 +112,23 @@ final class LiveCluster implements AutoCloseable {
             passphrases.add(next);
             passphrase = next;
         }
+    }
+
+    /** Keeps the CA while a site is away. */
+    void rotateKeys() throws IOException {
+        if (!bothRun()) {
+            changePassphrase("key", "rotate", "--yes", "--keep-ca");
+            return;
+        }
+        changePassphrase(
+                "key",
+                "rotate",
+                "--yes",
+                "--root",
+                folder.resolve("root"),
+                "--root-passphrase-file",
+                rootPassphrase);
+        rootPassphrase = passphrase;
     }
 
     /** A failover loses an unprotected change of the passphrase, and a return may bring it back. */
@@ -243,9 +264,7 @@ final class LiveCluster implements AutoCloseable {
         Commands.delete(node(Site.LOCAL));
         Files.createDirectories(store.getParent());
         Files.move(launch.store(Site.DR.node), store);
-        // The root CA is kept away from both sites.
-        Path root = home.resolve("operator/root");
-        Path keptRoot = Files.move(root, folder.resolve("root"));
+
         for (String lost : List.of("nodes/" + Site.DR.node, "operator", "ca", "resources.json")) {
             Commands.delete(home.resolve(lost));
         }
@@ -259,7 +278,7 @@ final class LiveCluster implements AutoCloseable {
                         .succeeded()) {
             recoverNode(Site.LOCAL, "--store", store, passphrase()).orFail();
         }
-        Files.move(keptRoot, root);
+
         launch.server(Site.LOCAL.node);
         await("status", Map.of("role", "ACTIVE", "leader", Site.LOCAL.node));
         Commands.retry(

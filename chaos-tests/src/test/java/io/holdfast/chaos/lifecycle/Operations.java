@@ -346,10 +346,7 @@ final class Operations {
                         _ -> true,
                         model -> {
                             model.clients().forEach(ClientModel::changeKeys);
-                            List<String> options =
-                                    model.inSync() ? List.of() : List.of("--keep-ca");
-                            return run ->
-                                    run.cluster.changePassphrase("key", "rotate", "--yes", options);
+                            return run -> run.cluster.rotateKeys();
                         }));
     }
 
