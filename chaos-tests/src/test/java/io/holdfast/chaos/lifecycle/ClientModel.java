@@ -154,10 +154,20 @@ final class ClientModel {
             }
             judgedGood |= model.knows(backup.goodMark);
             beforeAttack |=
-                    backup.confirmed && !judgedGood && (backup.data.encrypted() || isBad(backup));
+                    backup.confirmed && !judgedGood && (beginsAttack(backup) || isBad(backup));
             newer++;
             newerConfirmed += backup.confirmed ? 1 : 0;
         }
+    }
+
+    /** Later backups of the same encrypted files only inherit the suspicion, and may displace each other. */
+    private boolean beginsAttack(Backup backup) {
+        return backup.data.encrypted()
+                && history().stream()
+                        .takeWhile(earlier -> earlier != backup)
+                        .noneMatch(earlier ->
+                                earlier.confirmed
+                                        && earlier.data.edition() == backup.data.edition());
     }
 
     /** The backups among which the client's name chooses, oldest first. */

@@ -172,6 +172,14 @@ final class LiveClient {
 
     void startAgent(Site machine) throws IOException {
         if (!cluster.processes.alive().contains("agent-" + agent(machine))) {
+            // After a recovery, new folders are written beside the new operator's files.
+            Path written =
+                    agentFolder(machine)
+                            .getParent()
+                            .resolveSibling("operator/agents/" + agent(machine));
+            if (Files.exists(written)) {
+                Files.move(written, agentFolder(machine));
+            }
             servers.configure(
                     kind, folder(), cluster.launch.programs().agentConfig(agent(machine)));
             cluster.launch.agent(agent(machine));
