@@ -61,7 +61,7 @@ class CatalogsIT {
 
             throughDr();
             assertThat(says(0, "catalog", "list"))
-                    .containsPattern("se +l2 +" + SE_HOST + ":9873 +2 +3 +answers");
+                    .containsPattern("se +l2 +" + SE_HOST + ":9873 +2 +4 +answers");
             restores("db", "web", "at-home");
         }
     }
@@ -209,14 +209,15 @@ class CatalogsIT {
         for (String node : LOCAL) {
             launch.server(node);
         }
-        awaitListed(2, 3, 5);
+        // The client's original machine has survived, and was backed up too.
+awaitListed(2, 4, 6);
         await(() -> holdfast.reconcile().state().equals("DONE"));
         await(() ->
                 holdfast.status().members().stream()
                         .allMatch(m -> m.reachable() && m.appliedIndex() > 0));
         var _ = holdfast.switchover("local");
         await(() -> holdfast.status().site().equals("local") && holdfast.say("pieces").exit() == 0);
-        assertThat(origins()).hasSize(5).containsEntry(atDr, "se");
+        assertThat(origins()).hasSize(6).containsEntry(atDr, "se");
     }
 
     private Path source(String client) throws Exception {
