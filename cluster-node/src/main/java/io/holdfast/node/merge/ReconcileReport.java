@@ -5,6 +5,7 @@ import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.Invitation;
+import io.holdfast.node.state.LateBackup;
 import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.ship.ShipStatus;
@@ -90,7 +91,11 @@ public final class ReconcileReport {
                 catchUp.bytesMoved(),
                 catchUp.framesMissing(),
                 catchUp.framesMoved(),
-                report.map(r -> MergePlan.notes(state, r.lineage())).orElse(List.of()));
+                Stream.concat(
+                                report.stream()
+                                        .flatMap(r -> MergePlan.notes(state, r.lineage()).stream()),
+                                LateBackup.all(state).map(LateBackup::sentence))
+                        .toList());
     }
 
     private static ReconcileView.Merged merged(JobRecord job, CatalogRecord row, boolean shown) {

@@ -6,6 +6,7 @@ import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.LateBackup;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -81,6 +82,20 @@ public final class InPlaceRestores {
                         params,
                         pair.input().location());
         return new Job(restore.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
+    }
+
+    /** The backup whose changes a restore replaces with those of the other machine. */
+    static Optional<LateBackup> overwritten(ClusterState state, JobRecord restore) {
+        return LateBackup.of(state, restore.client())
+                .filter(late ->
+                        confirmedBy(restore)
+                                .anyMatch(written ->
+                                        late.sources().stream()
+                                                .anyMatch(source ->
+                                                        MachinesInService.isIn(source, written))))
+                .findFirst()
+                .filter(late ->
+                        !JobPlanner.pieceOf(restore.job()).equals(Optional.of(late.row().piece())));
     }
 
     /** Reads what {@link #withConfirmed} has added. */

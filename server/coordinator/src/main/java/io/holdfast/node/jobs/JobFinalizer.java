@@ -11,6 +11,7 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.api.FileChanges;
+import io.holdfast.node.state.LateBackup;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -201,6 +202,10 @@ final class JobFinalizer {
                         .orElse(said);
         if (said.getLeftOut() == 0) {
             outcome = withCatalogOmissions(job, outcome);
+        }
+        Optional<LateBackup> overwritten = InPlaceRestores.overwritten(log.state(), job);
+        if (overwritten.isPresent()) {
+            outcome = warned(outcome, 1, overwritten.get().sentence());
         }
         List<String> without = JobPlanner.without(job);
         return without.isEmpty()
