@@ -185,7 +185,7 @@ final class VersionsCommand extends ApiCommand {
                             time,
                             1,
                             entry,
-                            choice.piece().facts().label().word()));
+                            choice.piece().facts().labelOf(choice.absolutePath()).word()));
         }
     }
 }

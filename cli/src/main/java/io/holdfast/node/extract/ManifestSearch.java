@@ -75,7 +75,7 @@ public final class ManifestSearch {
             this.fit = fit;
         }
 
-        void count(PieceView backup, String label) {
+        void count(PieceView backup) {
             Moment time = backup.backupTime();
             VersionKey key = present;
             if (key != null) {
@@ -90,7 +90,7 @@ public final class ManifestSearch {
                                 was == null ? time : was.first(),
                                 time,
                                 was == null ? 1 : was.backups() + 1,
-                                label));
+                                backup.facts().labelOf(path).word()));
                 goneSince = null;
             } else if (goneSince == null && backup.facts().showsDeletionOf(path)) {
                 goneSince = time;
@@ -127,8 +127,8 @@ public final class ManifestSearch {
                     TreeDiff.walk(piece, piece.root(), changes);
                 }
                 before = changes.isDamaged ? null : piece;
-                String label = backup.facts().label().word();
-                byPath.values().forEach(match -> match.count(backup, label));
+
+                byPath.values().forEach(match -> match.count(backup));
                 backups++;
             } catch (StoreException e) {
                 changes.damaged(new byte[0], ErrorText.of(e));

@@ -178,7 +178,7 @@ final class SearchResultMerger {
                                         Moment.of(facts.get(v.getOldest()).timeMicros()),
                                         Moment.of(facts.get(v.getNewest()).timeMicros()),
                                         Math.clamp(v.getPieces(), 1, asked.size()),
-                                        facts.get(v.getNewest()).label().word()))
+                                        facts.get(v.getNewest()).labelOf(path).word()))
                         .toList();
         int later = searched.previousSetBit(found.getVersions(0).getNewest() - 1);
         while (later >= 0 && !facts.get(later).showsDeletionOf(path)) {

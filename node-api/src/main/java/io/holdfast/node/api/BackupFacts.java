@@ -6,6 +6,7 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -165,6 +166,16 @@ public record BackupFacts(
     /** The worst label. */
     public BackupLabel label() {
         return labels().getFirst();
+    }
+
+    /** The worst label for one path, to which other sources' lack of confirmation does not apply. */
+    public BackupLabel labelOf(String path) {
+        if (unconfirmed().isEmpty() || BackupQuery.UNDATED.containing(path).isUnconfirmed(this)) {
+            return label();
+        }
+        Map<String, String> confirmed = new HashMap<>(fields);
+        confirmed.remove(UNCONFIRMED);
+        return new BackupFacts(dataPiece, type, timeMicros, state, confirmed).label();
     }
 
     /** The labels as lists show them. */

@@ -105,7 +105,7 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
         return Optional.of(MachinesInService.of(store.state(), row.client()).unconfirmed(row))
                 .filter(sources -> !sources.isEmpty())
                 .map(sources ->
-                        "Unconfirmed: this machine (%s) is not known to have the current data of %s, so restores skip this backup; see: holdfast status"
+                        "Unconfirmed: this machine (%s) is not known to have the current data of %s, so restores of that data skip this backup; see: holdfast status"
                                 .formatted(
                                         machine,
                                         AgentReportTruncator.line(String.join(", ", sources))));
