@@ -113,9 +113,11 @@ class NodeMoveIT {
             awaitSync(c, "local");
             c.processes.kill(List.of("d1"));
             c.restoresTo(third, files, "recovered");
+            // At each change of sites, the client's other machine was backed up too.
             assertThat(c.holdfast.pieces())
                     .extracting(PieceView::piece)
-                    .containsExactlyInAnyOrder(first, second, third, fourth, fifth);
+                    .contains(first, second, third, fourth, fifth)
+                    .hasSize(7);
         }
     }
 
