@@ -9,6 +9,7 @@ import io.holdfast.node.api.StatusView;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,6 +38,8 @@ class MachineInServiceIT {
     void aRestoreConfirmsTheStandInAndThenTheOriginal() throws Exception {
         cluster.loseLocalSiteAndFailOver();
         cluster.sh("mv source december; cp -a march source");
+        assertThat(cluster.holdfast.status().notes())
+                .anyMatch(note -> note.contains("outdated data, for 1 client: crit"));
         JobView stale = cluster.holdfast.backup("crit", false);
 
         assertThat(stale.safety().green()).isFalse();
@@ -139,11 +142,80 @@ class MachineInServiceIT {
         cluster.loseLocalSiteAndFailOver();
         cluster.sh("rm -r srv/a; cp -a march/f srv/b");
         cluster.says(0, "restore", "crit:" + srv + "/a", "--target", srv + "/a");
-        cluster.says(0, "backup", "crit", "--source", srv + "/a");
-        cluster.says(0, "backup", "crit", "--source", srv.toString());
+        cluster.says(0, "backup", "crit", "--source", srv + "/a", "--wait-for", "local");
+        cluster.says(0, "backup", "crit", "--source", srv.toString(), "--wait-for", "local");
 
         cluster.says(0, "restore", "crit:" + srv + "/b", "--target", srv + "-b");
         assertThat(Path.of(srv + "-b", "f")).hasContent("december");
+    }
+
+    @Test
+    void theCommandsThatTheStatusPrintsConfirmOneSourceAfterAnother() throws Exception {
+        cluster.sh("sqlite3 app.db 'CREATE TABLE t AS SELECT 12'; echo december >disk.img");
+        cluster.says(
+                0,
+                "client",
+                "set",
+                "crit",
+                "--yes",
+                "--source",
+                cluster.source.toString(),
+                "--source",
+                "sqlite://" + cluster.folder + "/app.db",
+                "--source",
+                "disk://" + cluster.folder + "/disk.img");
+        cluster.backup();
+        cluster.awaitAllProtected();
+        cluster.loseLocalSiteAndFailOver();
+        cluster.sh("cp -a march/f source; sqlite3 app.db 'DELETE FROM t'; echo february >disk.img");
+        cluster.backup();
+
+        runPrintedRestore();
+        cluster.backup();
+        assertThat(cluster.says(0, "versions", "crit:" + cluster.source + "/f", "--limit", "1"))
+                .doesNotContain("unconfirmed");
+        runPrintedRestore();
+        runPrintedRestore();
+        assertThat(confirmCommands()).isEmpty();
+        assertThat(cluster.sh("cat source/f; head -1 disk.img; sqlite3 app.db 'SELECT * FROM t'"))
+                .isEqualToIgnoringWhitespace("december december 12");
+    }
+
+    @Test
+    void theWayHomeNamesABackupThatTheStandInNeverGot() throws Exception {
+        cluster.processes.kill(List.of("d1"));
+        cluster.awaitStatus(status -> status.replication().equals("ASYNC"));
+        cluster.sh("echo january >source/f");
+        UUID late = cluster.backup();
+        cluster.processes.kill(List.of("l1", "agent-crit-local"));
+        cluster.launch.server("d1");
+        cluster.awaitStatus(status -> status.role().equals("STANDBY"));
+        cluster.says(0, "failover", "--force", "--yes");
+        restoreInPlace();
+        cluster.backup();
+
+        cluster.launch.server("l1");
+        cluster.launch.agent("crit-local");
+        cluster.await(cluster.holdfast::reconcile, report -> report.state().equals("DONE"));
+        assertThat(cluster.says(0, "reconcile")).contains("holdfast restore " + late);
+        switchover("local");
+        assertThat(
+                        cluster.says(
+                                6,
+                                "restore",
+                                "crit",
+                                "--target",
+                                cluster.source.toString(),
+                                "--overwrite",
+                                "changed"))
+                .contains("holdfast restore " + late);
+        assertThat(cluster.says(0, "reconcile")).doesNotContain("holdfast restore " + late);
+    }
+
+    private void runPrintedRestore() throws Exception {
+        String words =
+                cluster.says(5, "status").replaceFirst("(?s).*[(]holdfast (restore [^)]*).*", "$1");
+        cluster.says(0, words.replace("'", "").split(" ", -1));
     }
 
     private void switchover(String site) throws Exception {

@@ -21,6 +21,7 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.StoreReplicationService;
+import io.holdfast.node.view.MachineHealthChecks;
 import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.site.NodeDescription;
@@ -460,6 +461,7 @@ public final class StatusService {
                                         + " as members; see: holdfast storage pool"));
         notes.addAll(PoolGridStatus.notes(PoolQueries.of(state), stores));
         notes.addAll(JobDrainPlanner.sentences(StateQueries.in(state)));
+        MachineHealthChecks.note(StateQueries.in(state)).ifPresent(notes::add);
         return notes;
     }
 

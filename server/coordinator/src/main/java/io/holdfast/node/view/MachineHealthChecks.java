@@ -1,6 +1,8 @@
 package io.holdfast.node.view;
 
+import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobMachine;
@@ -8,6 +10,8 @@ import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,6 +25,29 @@ public final class MachineHealthChecks {
                 .flatMap(client -> need(lookup.state(), client).stream())
                 .<HealthChecks.Fact>map(HealthChecks.Fact.Stated::new)
                 .toList();
+    }
+
+    /**
+     * Names the clients whose machine has taken over, and has no backup yet. That is no problem of the status, whose exit code stays 0
+     * after a healthy switchover.
+     */
+    public static Optional<String> note(StateQueries lookup) {
+        ClusterState state = lookup.state();
+        List<String> names =
+                lookup.clients().stream()
+                        .filter(client ->
+                                !client.view().retired()
+                                        && !unconfirmed(state, client).isEmpty()
+                                        && need(state, client).isEmpty())
+                        .map(client -> client.view().name())
+                        .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "The machine that has taken over may have outdated data, for %s: %s. Restore onto it before you start its applications; see: holdfast client confirm --help"
+                                .formatted(
+                                        Counts.of(names.size(), "client"),
+                                        AgentReportTruncator.line(String.join(", ", names))));
     }
 
     /** The sources for which the machine at the active site is not in service. */
@@ -52,7 +79,7 @@ public final class MachineHealthChecks {
                         new StatusView.Need(
                                 "unconfirmed",
                                 "client " + name,
-                                "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it%s. Only if it has the right data already, confirm it"
+                                "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it (%s). Only if it has the right data already, confirm it"
                                         .formatted(
                                                 name,
                                                 BackupFacts.of(job.row().orElseThrow())
@@ -63,11 +90,19 @@ public final class MachineHealthChecks {
                                 "holdfast client confirm " + name));
     }
 
-    /** Empty for a source that needs quotes, or options of its own. */
-    private static String restoreCommand(String client, String source) {
-        return source.matches("/[\\w/.-]*")
-                ? " (holdfast restore %1$s:%2$s --target %2$s --overwrite changed)"
-                        .formatted(client, source)
-                : "";
+    /** The restore that puts a machine into service for a source. */
+    static String restoreCommand(String client, String source) {
+        String command =
+                "holdfast restore " + TerminalEscaper.quoted(client + ":" + source) + " --target ";
+        if (WalSource.isBase(source)) {
+            return command
+                    + "'pgbase:///DATA_FOLDER?trusted', with --until latest if its WAL is shipped";
+        }
+        if (!Source.isNamed(source) || Source.parse(source).isTree()) {
+            return command + TerminalEscaper.quoted(source) + " --overwrite changed";
+        }
+        return command
+                + TerminalEscaper.quoted(source + (source.contains("?") ? "," : "?") + "trusted")
+                + " --overwrite";
     }
 }
