@@ -15,8 +15,10 @@ import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -257,12 +259,13 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                     "'" + path + "' is not a path of client " + name + ".",
                     "Use an absolute path: " + name + ":/" + path + ".");
         }
-        List<BackupSelection> all = having(backups, path);
+        List<PieceView> listed = backups.toList();
+        List<BackupSelection> all = having(listed.stream(), path);
         long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
         long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at, times);
-        BackupQuery query = query(path).until(until);
+        BackupQuery query = (clean ? query(path).clean() : query(path)).until(until);
         BackupQuery.Choice<BackupSelection> choice =
-                (clean ? query.clean() : query).choose(all.stream(), one -> one.piece().facts());
+                query.choose(all.stream(), one -> one.piece().facts());
         List<String> remarks = new ArrayList<>();
         choice.skipped().forEach((why, newer) -> remarks.add(skipped(newer.piece(), why)));
         if (choice.backup().isEmpty()) {
@@ -278,6 +281,13 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                     "See: holdfast backups --client " + name + ".");
         }
         BackupSelection chosen = choice.backup().get();
+        Set<String> folders = new HashSet<>();
+        listed.stream()
+                .filter(other ->
+                        other.backupTime().micros() > chosen.piece().backupTime().micros()
+                                && query.allowsForPart(other.facts())
+                                && folders.add(other.dataPiece()))
+                .forEach(newer -> remarks.add(skipped(newer, BackupQuery.Objection.PARTIAL)));
         if (clean && !chosen.piece().facts().isChecked()) {
             remarks.addFirst("That backup is " + BackupLabel.NOT_CHECKED.explained() + ".");
         }

@@ -19,16 +19,21 @@ class BackupSelectionTest {
     }
 
     private static BackupSelection choice(String path, String state) {
+        return choice(path, state, "/srv", "/srv/a\n/srv/b", 1);
+    }
+
+    private static BackupSelection choice(
+            String path, String state, String root, String sources, long micros) {
         return new BackupSelection(
                 new PieceView(
                         new UUID(1, 1),
                         new UUID(1, 2),
                         "db1",
-                        "/srv",
+                        root,
                         "files/full",
                         "ada",
                         new IdentifierView("h:1?READ?/a", null, null, List.of()),
-                        Moment.of(1),
+                        Moment.of(micros),
                         null,
                         false,
                         1,
@@ -37,7 +42,7 @@ class BackupSelectionTest {
                         null,
                         state,
                         List.of(),
-                        Map.of("sources", "/srv/a\n/srv/b")),
+                        Map.of("sources", sources)),
                 path);
     }
 
@@ -62,6 +67,23 @@ class BackupSelectionTest {
         assertThat(BackupSelection.below("/", "/")).contains("");
         assertThat(BackupSelection.below("/etc", "/etcetera")).isEmpty();
         assertThat(BackupSelection.below("/etc", "/")).isEmpty();
+    }
+
+    @Test
+    void aNewerBackupOfOneFolderIsNamedWhenItsParentIsRestored() {
+        List<PieceView> backups =
+                List.of(choice("", "NORMAL", "/srv/a", "/srv/a", 2).piece(), choice("").piece());
+
+        assertThat(
+                        BackupSelection.newest("db1", backups.stream(), "/srv", null, _ -> {})
+                                .warnings())
+                .singleElement()
+                .asString()
+                .contains("skipped: it is only of /srv/a");
+        assertThat(
+                        BackupSelection.newest("db1", backups.stream(), "/srv/b", null, _ -> {})
+                                .warnings())
+                .isEmpty();
     }
 
     @Test

@@ -121,6 +121,15 @@ public final class BackupQuery {
         return matches(backup) && objection(backup).filter(Objection::excludes).isEmpty();
     }
 
+    /** Whether a backup is of only a folder below what is wanted, and may be chosen for that folder. */
+    public boolean allowsForPart(BackupFacts backup) {
+        return !matches(backup)
+                && !backup.isLog()
+                && !wanted.isEmpty()
+                && backup.sources().stream().anyMatch(this::overlaps)
+                && containing(backup.dataPiece()).allows(backup);
+    }
+
     /** Whether a backup is unconfirmed in any part of what is wanted. */
     public boolean isUnconfirmed(BackupFacts backup) {
         return backup.unconfirmed().stream().anyMatch(this::overlaps);
