@@ -46,6 +46,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -169,11 +170,12 @@ final class JobFinalizer {
                             Optional.of(row.record()),
                             Optional.of(header),
                             counted,
-                            confirmer
-                                    .note(job, row.record())
-                                    .map(note -> noted(judged, note))
-                                    .orElse(judged)
-                                    .getMessage(),
+                            // Last, since the status quotes the start as the cause of a warning.
+                            Stream.concat(
+                                            Stream.of(judged.getMessage()),
+                                            confirmer.note(job, row.record()).stream())
+                                    .filter(text -> !text.isEmpty())
+                                    .collect(Collectors.joining(". ")),
                             Optional.of(new StorePosition(piece.store(), piece.position()))),
                     EndReason.OTHER);
         }
