@@ -23,6 +23,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -40,6 +42,8 @@ public final class AgentDialer implements AutoCloseable {
     private final InetSocketAddress own;
     private final Consumer<List<Endpoint>> learned;
     private final Map<Endpoint, Thread> dialling = new HashMap<>();
+    private final Set<Thread> connected = ConcurrentHashMap.newKeySet();
+    private List<Endpoint> wanted = List.of();
     private boolean closed;
 
     /**
@@ -52,10 +56,14 @@ public final class AgentDialer implements AutoCloseable {
         this.learned = learned;
     }
 
-    /** Attaches to these nodes, and to no others. */
+    /**
+     * Attaches to these nodes. A connection to another one lasts until it ends: a node that has just moved announces its old address
+     * first, and corrects that over the same connection.
+     */
     public synchronized void dial(List<Endpoint> servers) {
+        wanted = List.copyOf(servers);
         for (Endpoint old : List.copyOf(dialling.keySet())) {
-            if (!servers.contains(old)) {
+            if (!servers.contains(old) && !connected.contains(dialling.get(old))) {
                 Objects.requireNonNull(dialling.remove(old)).interrupt();
             }
         }
@@ -69,8 +77,19 @@ public final class AgentDialer implements AutoCloseable {
     /** Drops all connections and dials at once: after a sleep or a change of address, the old ones are dead. */
     public synchronized void redial() {
         List<Endpoint> servers = List.copyOf(dialling.keySet());
-        dial(List.of());
+        dropAll();
         dial(servers);
+    }
+
+    private void dropAll() {
+        dialling.values().forEach(Thread::interrupt);
+        dialling.clear();
+    }
+
+    /** Interrupts this thread if its node is no longer wanted. */
+    private synchronized void disconnected() {
+        connected.remove(Thread.currentThread());
+        dial(wanted);
     }
 
     private void keep(Endpoint server) {
@@ -111,6 +130,7 @@ public final class AgentDialer implements AutoCloseable {
             for (boolean first = true; events.hasNext(); first = false) {
                 AttachEvent event = events.next();
                 if (first) {
+                    connected.add(Thread.currentThread());
                     log.info("connected to {}", server);
                 }
                 if (event.getServersCount() > 0) {
@@ -134,6 +154,7 @@ public final class AgentDialer implements AutoCloseable {
             return String.valueOf(e.getMessage());
         } finally {
             channel.shutdownNow();
+            disconnected();
         }
     }
 
@@ -176,6 +197,6 @@ public final class AgentDialer implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        dial(List.of());
+        dropAll();
     }
 }
