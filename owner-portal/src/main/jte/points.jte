@@ -3,10 +3,11 @@
 @import io.holdfast.portal.*
 @param PortalRequest stay
 @param OwnerRestoreController.Choice choice
-<div class="field"><label for="point">As it was</label><select id="point" name="point">
-  @for(var point : choice.points())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.point().piece())}">${stay.date(point.backupTime())}, ${RestorePointChoices.details(point)}</option>@endfor
-</select>
+<div class="field"><label for="point">As it was</label>
   !{var newest = choice.points().getFirst();}
   @if(!newest.piece().equals(choice.point().piece()) && newest.facts().label() != BackupLabel.GOOD)<small>The newest backup is ${newest.facts().label().explained()}.</small>@endif
+  <select id="point" name="point">
+    @for(var point : choice.points())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.point().piece())}">${stay.date(point.backupTime())}, ${RestorePointChoices.details(point)}</option>@endfor
+  </select>
 </div>
 @template.backups.warning(choice.point())
