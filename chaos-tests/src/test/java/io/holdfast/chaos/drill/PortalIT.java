@@ -206,6 +206,7 @@ class PortalIT extends PortalFixture {
         browser.press("Yes, I am satisfied");
         browser.await("crit is certified");
         cluster.awaitAllProtected();
+        browser.open("/");
     }
 
     private void runTest() throws IOException {
