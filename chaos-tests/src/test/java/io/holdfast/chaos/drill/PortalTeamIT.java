@@ -279,7 +279,7 @@ class PortalTeamIT extends PortalFixture {
         cluster.processes.kill(List.of("portal"));
         cluster.backup();
         cluster.awaitStatus(status -> status.unprotectedPieces() == 0);
-        cluster.processes.kill(List.of("l1"));
+        cluster.processes.kill(List.of("l1", "agent-crit-local"));
         holdfast(0, "failover --force --yes");
         cluster.ended(cluster.holdfast.startBackup("crit").id());
         startPortal("second", AT_DR);
