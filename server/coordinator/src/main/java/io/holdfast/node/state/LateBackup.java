@@ -27,10 +27,10 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
                         .flatMap(client -> of(state, client.id()).limit(1));
     }
 
-    /** Those of a client, newest first. */
+    /** Those of a client, newest first. WAL is left out: that of any interrupted job counts as recovered. */
     public static Stream<LateBackup> of(ClusterState state, UUID client) {
         return state.jobsOf(client).stream()
-                .filter(job -> job.recovered() && !job.isImport() && job.expiredMicros() == 0)
+                .filter(job -> job.recovered() && job.isLiveBackup() && job.expiredMicros() == 0)
                 .flatMap(job ->
                         job.row().stream()
                                 .map(row ->
@@ -46,6 +46,9 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
                         .mapToLong(DivergenceReport::timeMicros)
                         .min()
                         .orElse(Long.MAX_VALUE);
+        if (arrived == Long.MAX_VALUE) {
+            return List.of();
+        }
         MachinesInService machines = MachinesInService.of(state, job.client());
         Site machine = backup.machine().orElse(Site.LOCAL);
         return machines.unconfirmed(backup.sources(), machine, arrived).stream()
