@@ -210,7 +210,7 @@ class CatalogsIT {
             launch.server(node);
         }
         // The client's original machine has survived, and was backed up too.
-awaitListed(2, 4, 6);
+        awaitListed(2, 4, 6);
         await(() -> holdfast.reconcile().state().equals("DONE"));
         await(() ->
                 holdfast.status().members().stream()

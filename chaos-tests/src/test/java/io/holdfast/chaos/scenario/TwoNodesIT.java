@@ -438,6 +438,12 @@ class TwoNodesIT {
     @Test
     @Order(10)
     void aBackupThatTakesTooLongGoesOnAtDr() throws Exception {
+        // Both machines read one folder. Otherwise the original would be backed up first, and send
+        // the rest.
+        Result shared =
+                fixture.holdfast.say(
+                        "client", "confirm", ScenarioCluster.CLIENT, "--always", "--no-backup");
+        assertThat(shared.exit()).as(shared.err()).isZero();
         Path big = fixture.source.resolve("big");
         JobView slow = slowBackup(big, 96L << 20, 24L << 20);
         TreeDigest now = TreeDigest.of(fixture.source);
