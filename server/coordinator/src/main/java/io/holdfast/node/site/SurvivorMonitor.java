@@ -208,7 +208,7 @@ public final class SurvivorMonitor implements AutoCloseable {
 
     /** Completes the report of a switchover to DR with the clients that answer DR at once. */
     public SwitchoverView completed(SwitchoverView view) {
-        if (!view.to().equals(Site.DR.word())) {
+        if (!view.to().equals(Site.DR.word()) || log.state().epoch().site() != Site.DR) {
             return view;
         }
         int possible = StateQueries.in(log.state()).possibleSurvivors().size();
