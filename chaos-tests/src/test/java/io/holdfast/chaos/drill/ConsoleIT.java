@@ -211,9 +211,6 @@ class ConsoleIT extends ConsoleFixture {
         browser.type("Type the name", "acme");
         browser.press("Switch over to local");
         browser.await("The cluster is back at the local site");
-        browser.await(browser.page.getByText("The backups have moved."));
-        assertThat(browser.page.locator("main").innerText())
-                .doesNotContain("If people have worked");
         browser.look("home");
         browser.open("https://" + LOCAL + ":8444/");
         browser.await("Your client can be restored at both sites");

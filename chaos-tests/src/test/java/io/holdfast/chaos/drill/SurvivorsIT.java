@@ -149,7 +149,13 @@ class SurvivorsIT extends ConsoleFixture {
     private void failBack() throws Exception {
         start("l1");
         awaitStatus("\"SYNC\"");
-        awaitSaid("switchover --to local --yes", "nothing acknowledged was lost");
+        browser.open("https://" + DR + ":8444/dr");
+        browser.await("Local is back, and can take over again");
+        browser.type("Type the name", "acme");
+        browser.press("Switch over to local");
+        browser.await(browser.page.getByText("The backups have moved."));
+        assertThat(browser.page.locator("main").innerText())
+                .doesNotContain("If people have worked");
         assertThat(states().values()).containsOnly("ACTIVE");
         holdfast(own("restore alive --target @new"));
         assertThat(temp.resolve("new/file")).hasContent("at DR");
@@ -157,7 +163,8 @@ class SurvivorsIT extends ConsoleFixture {
 
         awaitStatus("\"SYNC\"");
         assertThat(says("switchover --to dr --yes"))
-                .contains("have an address now", "SUSPENDED barred")
+                .contains(
+                        "nothing acknowledged was lost", "have an address now", "SUSPENDED barred")
                 .doesNotContain("?READ", "Refused");
     }
 
