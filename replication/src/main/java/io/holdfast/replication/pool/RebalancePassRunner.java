@@ -15,6 +15,7 @@ import io.holdfast.standard.PoolResource;
 import io.holdfast.storage.grid.TaskKind;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -169,6 +170,7 @@ final class RebalancePassRunner {
             boolean answered =
                     pull(
                             member,
+                            mark,
                             fetcher,
                             all,
                             first && pool.isJoining(self) ? listed::addAll : _ -> {});
@@ -296,6 +298,7 @@ final class RebalancePassRunner {
     /** @return whether the member has answered */
     private boolean pull(
             PoolMap.Member member,
+            String mark,
             RebalanceFetcher fetcher,
             boolean all,
             Consumer<List<ChunkId>> listed)
@@ -319,6 +322,10 @@ final class RebalancePassRunner {
                     client.pages(
                             cursors.get(member.node()),
                             page -> {
+                                if (!page.standing().pool().equals(mark)
+                                        && !page.pieces().isEmpty()) {
+                                    stopIfEmpty();
+                                }
                                 listed.accept(page.pieces());
                                 left.addAll(fetcher.pull(client, page.pieces(), all));
                             }));
@@ -330,6 +337,16 @@ final class RebalancePassRunner {
             cursors.remove(member.node());
             unreached.add(member.node());
             return false;
+        }
+    }
+
+    /**
+     * Ends the pass of an empty store whose map another member does not share. Its node may not have read of its eviction yet, and only an
+     * empty store rejoins ({@link PoolRebuildRules}).
+     */
+    private void stopIfEmpty() throws InterruptedIOException {
+        if (store.usage().frames() == 0) {
+            throw new InterruptedIOException("another member has a different map");
         }
     }
 

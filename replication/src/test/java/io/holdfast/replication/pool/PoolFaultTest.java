@@ -70,6 +70,26 @@ class PoolFaultTest {
     }
 
     @Test
+    void aNewStoreStaysEmptyWhileItsNodeDoesNotKnowOfItsEviction() throws IOException {
+        become("a", "b", "c");
+        pool.backUp(piece);
+        pool.ship(piece);
+        TestPool.Member evicted = pool.at("c");
+        evicted.stale = pool.record;
+        evicted.kill();
+        become("a", "b");
+
+        evicted.disk++;
+        evicted.start();
+        pool.pass(evicted);
+        assertThat(evicted.store.usage().frames()).isZero();
+
+        evicted.stale = null;
+        become("a", "b", "c");
+        assertThat(evicted.store.holds(Frame.id(chunkOf("c")))).isTrue();
+    }
+
+    @Test
     void aSilentMemberIsNotLetGoWithABackupThatOnlyItHas() throws IOException {
         become("a", "b");
         pool.at("b").kill();
