@@ -79,30 +79,34 @@ public final class MachineHealthChecks {
                         new StatusView.Need(
                                 "unconfirmed",
                                 "client " + name,
-                                "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it (%s). Only if it has the right data already, confirm it"
+                                "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it %s. Only if it has the right data already, confirm it"
                                         .formatted(
                                                 name,
                                                 BackupFacts.of(job.row().orElseThrow())
                                                         .machineName(),
                                                 AgentReportTruncator.line(
                                                         String.join(", ", sources)),
-                                                restoreCommand(name, sources.getFirst())),
+                                                restoreAdvice(name, sources.getFirst())),
                                 "holdfast client confirm " + name));
     }
 
-    /** The restore that puts a machine into service for a source. */
-    static String restoreCommand(String client, String source) {
+    /** Names the restore that puts a machine into service for a source. */
+    static String restoreAdvice(String client, String source) {
         String command =
-                "holdfast restore " + TerminalEscaper.quoted(client + ":" + source) + " --target ";
-        if (WalSource.isBase(source)) {
-            return command
-                    + "'pgbase:///DATA_FOLDER?trusted', with --until latest if its WAL is shipped";
+                "(holdfast restore " + TerminalEscaper.quoted(client + ":" + source) + " --target ";
+        String method = Source.isNamed(source) ? Source.parse(source).method() : Source.FILES;
+        if (method.equals(Source.FILES)) {
+            return command + TerminalEscaper.quoted(source) + " --overwrite changed)";
         }
-        if (!Source.isNamed(source) || Source.parse(source).isTree()) {
-            return command + TerminalEscaper.quoted(source) + " --overwrite changed";
+        if (method.equals(Source.SNAP)) {
+            return command + "FOLDER) and confirm it: a snapshot cannot be written";
         }
         return command
-                + TerminalEscaper.quoted(source + (source.contains("?") ? "," : "?") + "trusted")
-                + " --overwrite";
+                + (WalSource.isBase(source)
+                        ? "'pgbase:///DATA_FOLDER?trusted', with --until latest if its WAL is shipped"
+                        : TerminalEscaper.quoted(
+                                        source + (source.contains("?") ? "," : "?") + "trusted")
+                                + " --overwrite")
+                + "), unless the other machine was compromised: a trusted dump can run code";
     }
 }
