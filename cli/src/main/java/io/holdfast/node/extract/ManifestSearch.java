@@ -57,12 +57,15 @@ public final class ManifestSearch {
         }
     }
 
+    /** The backups that have one version. */
+    private record Occurrence(Moment first, PieceView newest, int backups) {}
+
     /** One path of one client. */
     private static final class Match {
         final String client;
         final String path;
         final FileNameSearchPattern.Fit fit;
-        final SequencedMap<VersionKey, FoundView.Version> versions = new LinkedHashMap<>();
+        final SequencedMap<VersionKey, Occurrence> versions = new LinkedHashMap<>();
 
         /** In the backup that was read last. */
         @Nullable VersionKey present;
@@ -79,29 +82,34 @@ public final class ManifestSearch {
             Moment time = backup.backupTime();
             VersionKey key = present;
             if (key != null) {
-                FoundView.Version was = versions.get(key);
-                versions.putFirst(
-                        key,
-                        new FoundView.Version(
-                                key.folder(),
-                                key.size(),
-                                Moment.of(key.mtimeMicros()),
-                                backup.piece(),
-                                was == null ? time : was.first(),
-                                time,
-                                was == null ? 1 : was.backups() + 1,
-                                backup.facts().labelOf(path).word()));
+                Occurrence was = versions.getOrDefault(key, new Occurrence(time, backup, 0));
+                versions.putFirst(key, new Occurrence(was.first(), backup, was.backups() + 1));
                 goneSince = null;
             } else if (goneSince == null && backup.facts().showsDeletionOf(path)) {
                 goneSince = time;
             }
         }
 
+        private FoundView.Version view(VersionKey key, Occurrence in) {
+            return new FoundView.Version(
+                    key.folder(),
+                    key.size(),
+                    Moment.of(key.mtimeMicros()),
+                    in.newest().piece(),
+                    in.first(),
+                    in.newest().backupTime(),
+                    in.backups(),
+                    in.newest().facts().labelOf(path).word());
+        }
+
         FoundView.Hit hit() {
             return new FoundView.Hit(
                     client,
                     path,
-                    versions.values().stream().limit(FileNameSearchPattern.MAX_VERSIONS).toList(),
+                    versions.entrySet().stream()
+                            .limit(FileNameSearchPattern.MAX_VERSIONS)
+                            .map(version -> view(version.getKey(), version.getValue()))
+                            .toList(),
                     versions.size(),
                     goneSince);
         }
