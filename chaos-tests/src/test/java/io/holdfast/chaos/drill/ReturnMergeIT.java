@@ -3,7 +3,6 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
 import java.io.IOException;
@@ -35,7 +34,7 @@ class ReturnMergeIT {
     @Test
     void holdsKeysSecretsAndClientsAreMerged() throws Exception {
         add("web", 23, first);
-        cutOffDr();
+        cluster.stopDrSite();
         cluster.says(0, "hold", "add", "--client", "web", "--reason", "lawsuit 4711");
         cluster.says(0, "client", "set", "web", "--exclude", "*.tmp", "--yes");
         reinstall("web", first);
@@ -43,7 +42,7 @@ class ReturnMergeIT {
         add("shop", 24, first, "--private");
         UUID ofShop = backUp("shop");
         wipe("shop");
-        failOver();
+        cluster.failOverToStoppedDrSite();
         reinstall("web", first);
         UUID atDr = backUp("web");
         add("shop", 24, first, "--private");
@@ -70,11 +69,11 @@ class ReturnMergeIT {
 
     @Test
     void aRotationAtTheLostSiteIsTakenOver() throws Exception {
-        cutOffDr();
+        cluster.stopDrSite();
         String second = rotate("second passphrase");
         add("shop", 24, second);
         UUID ofShop = backUp("shop");
-        failOver();
+        cluster.failOverToStoppedDrSite();
         add("web", 23, first);
         UUID ofWeb = backUp("web");
 
@@ -93,14 +92,14 @@ class ReturnMergeIT {
 
     @Test
     void aBackupStaysUnprotectedUntilItsKeyIsAdded() throws Exception {
-        cutOffDr();
+        cluster.stopDrSite();
         UUID withOldKey = cluster.backup();
         // DR's operator has a folder that the lost rotation has not changed.
         cluster.sh("cp -a cluster/ca cluster/root cluster/mbr.json .");
         String lost = rotate("passphrase of local");
         add("shop", 24, lost);
         UUID ofShop = backUp("shop");
-        failOver();
+        cluster.failOverToStoppedDrSite();
         cluster.sh("cp -a ca root mbr.json cluster");
         String current = rotate("passphrase of DR");
 
@@ -138,19 +137,6 @@ class ReturnMergeIT {
         assertDrStoreOpens(ofShop, current);
         cluster.holdfast.apply("client/shop");
         assertDrStoreOpens(backUp("shop"), current);
-    }
-
-    private void cutOffDr() throws Exception {
-        cluster.processes.kill(List.of("d1"));
-        cluster.awaitStatus(status -> status.replication().equals("ASYNC"));
-    }
-
-    private void failOver() throws Exception {
-        cluster.processes.kill(List.of("l1", "agent-crit-local"));
-        cluster.launch.server("d1");
-        cluster.await(
-                cluster.holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
-        cluster.holdfast.failover();
     }
 
     private void awaitDone() throws Exception {

@@ -208,6 +208,20 @@ final class SmallCluster implements AutoCloseable {
         holdfast.failover();
     }
 
+    /** Returns once the local site works on alone. */
+    void stopDrSite() throws Exception {
+        processes.kill(List.of("d1"));
+        awaitStatus(status -> status.replication().equals("ASYNC"));
+    }
+
+    /** DR takes over without what has happened since {@link #stopDrSite}. */
+    void failOverToStoppedDrSite() throws Exception {
+        processes.kill(List.of("l1", "agent-crit-local"));
+        launch.server("d1");
+        await(holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
+        holdfast.failover();
+    }
+
     /** A backup that must succeed. @return its piece */
     UUID backup() throws Exception {
         JobView job = holdfast.backup(CLIENT, false);
