@@ -91,16 +91,9 @@ final class SourceServers {
         String home = System.getProperty("holdfast.home");
         Path zip = cluster.methodPackage();
         // This command writes to the working directory.
-        Commands.system(
-                "env",
-                "-C",
-                cluster.folder,
-                "HOLDFAST_NO_BUILD=1",
-                "HOLDFAST_NO_AOT=1",
-                home + "/holdfast",
-                "method",
-                "keygen",
-                "inhouse");
+        cluster.commands
+                .withoutContext("method", "keygen", "inhouse", "--dir", cluster.folder)
+                .orFail();
         cluster.commands
                 .withoutContext(
                         "method",
