@@ -50,7 +50,7 @@ class MachineInServiceIT {
         assertThat(restored("--last-clean")).isEqualTo("december");
         assertThat(fromStore("d1")).isEqualTo("december");
         assertThat(cluster.says(0, "versions", "crit:" + cluster.source + "/f"))
-                .containsPattern("unconfirmed +" + stale.piece());
+                .containsPattern(stale.piece() + " +unconfirmed");
         assertThat(cluster.says(0, "find", "f", "--client", "crit")).contains("(unconfirmed)");
 
         cluster.sh("echo written to >>source/f");

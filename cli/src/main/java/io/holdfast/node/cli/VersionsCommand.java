@@ -127,7 +127,7 @@ final class VersionsCommand extends ApiCommand {
         }
         CliFormat.Table table =
                 new CliFormat.Table(
-                        "MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "LABEL", "BACKUP ID");
+                        "MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "BACKUP ID", "LABEL");
         for (Version v : versions) {
             table.row(
                     CliFormat.time(Moment.of(v.entry().mtimeMicros())),
@@ -135,8 +135,8 @@ final class VersionsCommand extends ApiCommand {
                     CliFormat.time(v.first())
                             + (v.backups() == 1 ? "" : " to " + CliFormat.time(v.last())),
                     CliFormat.count(v.backups()),
-                    v.label(),
-                    v.piece().toString());
+                    v.piece().toString(),
+                    v.label());
         }
         output.result(
                 versions,
