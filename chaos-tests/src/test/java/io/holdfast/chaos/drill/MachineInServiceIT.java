@@ -150,6 +150,25 @@ class MachineInServiceIT {
     }
 
     @Test
+    void aRestoreDoesNotConfirmAFolderThatHasANewerBackup() throws Exception {
+        cluster.sh("mkdir source/a; echo december >source/a/f");
+        cluster.backup();
+        cluster.sh("echo january >source/a/f");
+        Path folder = cluster.source.resolve("a");
+        cluster.says(0, "backup", "crit", "--source", folder.toString());
+        cluster.awaitAllProtected();
+        cluster.loseLocalSiteAndFailOver();
+
+        restoreInPlace();
+        cluster.backup();
+        assertThat(confirmCommands()).hasSize(1);
+        runPrintedRestore();
+
+        assertThat(folder.resolve("f")).hasContent("january");
+        assertThat(confirmCommands()).isEmpty();
+    }
+
+    @Test
     void theCommandsThatTheStatusPrintsConfirmOneSourceAfterAnother() throws Exception {
         cluster.sh("sqlite3 app.db 'CREATE TABLE t AS SELECT 12'; echo december >disk.img");
         cluster.says(
@@ -183,14 +202,10 @@ class MachineInServiceIT {
 
     @Test
     void theWayHomeNamesABackupThatTheStandInNeverGot() throws Exception {
-        cluster.processes.kill(List.of("d1"));
-        cluster.awaitStatus(status -> status.replication().equals("ASYNC"));
+        cluster.stopDrSite();
         cluster.sh("echo january >source/f");
         UUID late = cluster.backup();
-        cluster.processes.kill(List.of("l1", "agent-crit-local"));
-        cluster.launch.server("d1");
-        cluster.awaitStatus(status -> status.role().equals("STANDBY"));
-        cluster.says(0, "failover", "--force", "--yes");
+        cluster.failOverToStoppedDrSite();
         restoreInPlace();
         cluster.backup();
 

@@ -5,7 +5,7 @@ import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.Invitation;
-import io.holdfast.node.state.LateBackup;
+import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.ship.ShipStatus;

@@ -6,7 +6,6 @@ import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.BackupFactsReader;
-import io.holdfast.node.state.LateBackup;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -16,6 +15,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
@@ -32,6 +32,9 @@ import java.util.stream.Stream;
 public final class InPlaceRestores {
     /** The param of a restore's input for each source that it brings up to date. */
     private static final String CONFIRMS = "confirms";
+
+    /** The param for each folder in those sources that has a newer backup of its own. */
+    private static final String OUTDATED = "outdated";
 
     /** WAL that reaches beyond a backup has begun at most so long before it. */
     private static final long MAX_WAL_JOB_MICROS = TimeUnit.HOURS.toMicros(2);
@@ -72,9 +75,14 @@ public final class InPlaceRestores {
         }
         Job.Pair pair = restore.pairs().getFirst();
         List<Identifier.Param> params = new ArrayList<>(pair.input().params());
-        sources.stream()
-                .filter(source -> isLast(BackupFactsReader.of(state, backup), source, recent))
-                .forEach(source -> params.add(Identifier.keyValue(CONFIRMS, source)));
+        BackupFacts restored = BackupFactsReader.of(state, backup);
+        for (String source : sources) {
+            if (isLast(restored, source, recent)) {
+                params.add(Identifier.keyValue(CONFIRMS, source));
+                newerFolders(restored, source, recent)
+                        .forEach(folder -> params.add(Identifier.keyValue(OUTDATED, folder)));
+            }
+        }
         Identifier input =
                 new Identifier(
                         pair.input().endpoint(),
@@ -88,14 +96,49 @@ public final class InPlaceRestores {
     static Optional<LateBackup> overwritten(ClusterState state, JobRecord restore) {
         return LateBackup.of(state, restore.client())
                 .filter(late ->
-                        confirmedBy(restore)
-                                .anyMatch(written ->
-                                        late.sources().stream()
-                                                .anyMatch(source ->
-                                                        MachinesInService.isIn(source, written))))
+                        BackupFacts.of(late.row()).machine().orElse(Site.LOCAL)
+                                == JobMachine.of(
+                                        restore,
+                                        JobPlanner.clientOf(StateQueries.in(state), restore)
+                                                .view()))
+                .filter(late ->
+                        late.sources().stream().anyMatch(source -> replacesPartOf(restore, source)))
                 .findFirst()
                 .filter(late ->
                         !JobPlanner.pieceOf(restore.job()).equals(Optional.of(late.row().piece())));
+    }
+
+    private static boolean replacesPartOf(JobRecord restore, String source) {
+        if (confirmedBy(restore).anyMatch(written -> overlap(source, written))) {
+            return true;
+        }
+        Identifier output = JobPlanner.location(restore.job());
+        Overwrite overwrite = Overwrite.of(output);
+        if (JobPlanner.isDryRun(restore.job())
+                || overwrite == Overwrite.NEVER
+                || overwrite == Overwrite.REFUSE) {
+            return false;
+        }
+        if (Source.isNamed(source) || Source.of(output).isPresent()) {
+            return Source.isNamed(source) && isTarget(Source.parse(source), output);
+        }
+        String from = output.param("from").orElse("");
+        List<String> includes = JobPlanner.includes(output);
+        return (includes.isEmpty() ? Stream.of(from) : includes.stream())
+                .map(path ->
+                        join(
+                                output.location(),
+                                path.startsWith(from) ? path.substring(from.length()) : ""))
+                .anyMatch(written -> overlap(source, written));
+    }
+
+    private static boolean overlap(String one, String other) {
+        return MachinesInService.isIn(one, other) || MachinesInService.isIn(other, one);
+    }
+
+    /** The folders that are excepted from {@link #confirmedBy}. */
+    static List<String> leftOutdatedBy(JobRecord restore) {
+        return JobPlanner.values(restore.job().pairs().getFirst().input(), OUTDATED);
     }
 
     /** Reads what {@link #withConfirmed} has added. */
@@ -144,10 +187,16 @@ public final class InPlaceRestores {
         if (WalSource.isBase(source) || WalSource.isWal(source)) {
             return target.get().method().equals(WalSource.BASE_METHOD);
         }
-        Source named = Source.parse(source);
+        return isTarget(Source.parse(source), output);
+    }
+
+    private static boolean isTarget(Source named, Identifier output) {
         Identifier input = named.identifier(output.endpoint(), "READ");
-        return target.get().method().equals(named.method())
-                && target.get().what().equals(named.what())
+        return Source.of(output)
+                        .filter(target ->
+                                target.method().equals(named.method())
+                                        && target.what().equals(named.what()))
+                        .isPresent()
                 && input.param("device").equals(output.param("device"))
                 && NamedSourcePlanner.server(input).equals(NamedSourcePlanner.server(output));
     }
@@ -175,6 +224,17 @@ public final class InPlaceRestores {
                                         && !other.lacks().contains(source))
                         .noneMatch(other ->
                                 queries.stream().anyMatch(query -> query.clean().allows(other)));
+    }
+
+    private static Stream<String> newerFolders(
+            BackupFacts restored, String source, List<BackupFacts> history) {
+        return history.stream()
+                .filter(other -> other.timeMicros() > restored.timeMicros())
+                .filter(BackupQuery.UNDATED.containing(source).clean()::allowsForPart)
+                .flatMap(other ->
+                        other.sources().stream().filter(folder -> !other.lacks().contains(folder)))
+                .filter(folder -> !Source.isNamed(folder))
+                .distinct();
     }
 
     private static long endMicros(BackupFacts backup) {

@@ -11,7 +11,6 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.api.FileChanges;
-import io.holdfast.node.state.LateBackup;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;

@@ -127,7 +127,12 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
             List<String> sources = proven.get().toList();
             for (int i = 0; i < MAX_ATTEMPTS && !sources.isEmpty(); i++) {
                 MachinesInService machines = MachinesInService.of(store.state(), job.client());
-                MachinesInService next = machines.with(sources, machineOf(job), fromMicros);
+                MachinesInService next =
+                        machines.with(sources, machineOf(job), fromMicros)
+                                .with(
+                                        InPlaceRestores.leftOutdatedBy(job),
+                                        machineOf(job).peer(),
+                                        fromMicros + 1);
                 if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))) {
                     return;
                 }
