@@ -136,7 +136,14 @@ class PgWalReplayIT extends WalServers {
 
             assertThat(client.dir.resolve("outside")).doesNotExist();
             assertThat(client.dir.resolve("original.pid")).exists();
-            client.sh("cmp settings/postgresql.auto.conf " + server.name + "/postgresql.auto.conf");
+            assertThat(client.dir.resolve("settings/postgresql.auto.conf"))
+                    .content()
+                    .matches(
+                            Pattern.quote(
+                                            Files.readString(
+                                                    client.dir.resolve(
+                                                            server.name + "/postgresql.auto.conf")))
+                                    + "\\n?holdfast.restored_by = '[-0-9a-f]+'\\n");
             assertThat(client.sh("ls settings/pg_wal")).doesNotContainPattern("(?m)^00000001");
             client.sh(settings.replace("DATA", "settings"));
             assertThat(ask(DEBIAN, "settings", "postgres", state))
