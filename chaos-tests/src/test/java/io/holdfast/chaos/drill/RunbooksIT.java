@@ -132,6 +132,9 @@ class RunbooksIT {
         cluster.launch.agent("web1-local");
         page.followUpTo("Restore the original clients");
         SmallCluster.deleteTree(cluster.source);
+        Result restore = page.typeNext();
+        assertThat(restore.exit()).as("%s", restore).isEqualTo(6);
+        assertThat(restore.out()).contains("holdfast restore " + unseen);
         page.follow();
 
         assertSame(atDr, cluster.source);
