@@ -90,7 +90,6 @@ final class SourceServers {
                         + WEBDAV);
         String home = System.getProperty("holdfast.home");
         Path zip = cluster.methodPackage();
-        // This command writes to the working directory.
         cluster.commands
                 .withoutContext("method", "keygen", "inhouse", "--dir", cluster.folder)
                 .orFail();
