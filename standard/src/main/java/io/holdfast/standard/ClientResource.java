@@ -314,6 +314,11 @@ public record ClientResource(
                         && !Source.isNamed(folder);
     }
 
+    /** Whether one of two paths or sources is in the other. */
+    public static boolean overlap(String one, String other) {
+        return isIn(one, other) || isIn(other, one);
+    }
+
     /** The sources, without those in others, where they are not all that is in {@link #sourcePath}; else none. */
     public List<String> parts() {
         return sources.contains(sourcePath())

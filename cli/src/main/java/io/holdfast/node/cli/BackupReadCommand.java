@@ -75,9 +75,7 @@ abstract class BackupReadCommand implements Callable<Integer> {
             if (paths.isEmpty()
                     || paths.stream()
                             .map(path -> BackupSelection.join(backup.root(), path))
-                            .anyMatch(path ->
-                                    ClientResource.isIn(path, at)
-                                            || ClientResource.isIn(at, path))) {
+                            .anyMatch(path -> ClientResource.overlap(path, at))) {
                 warnings.add("The backup lacks " + lost + ", or most of it");
             }
         }

@@ -70,9 +70,8 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
                 boolean wasBehind =
                         ownSinceTakeover.stream()
                                 .flatMap(job -> MissingSourceDetector.sources(job).stream())
-                                .anyMatch(source ->
-                                        ClientResource.isIn(baseline.path(), source)
-                                                || ClientResource.isIn(source, baseline.path()));
+                                .anyMatch(
+                                        source -> ClientResource.overlap(baseline.path(), source));
                 order.addBaselinesBuilder()
                         .setSource(baseline.path())
                         .setPieceHeader(WireCodec.bytes(baseline.header()))

@@ -308,9 +308,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
         return row.optional()
                 .getOrDefault(JobRecord.LACKS, "")
                 .lines()
-                .filter(lost ->
-                        ClientResource.isIn(path, Source.path(lost))
-                                || ClientResource.isIn(Source.path(lost), path))
+                .filter(lost -> ClientResource.overlap(path, Source.path(lost)))
                 .toList();
     }
 

@@ -347,7 +347,6 @@ public final class NamedSourcePlanner {
         String root = row.root().equals("/") ? "" : row.root();
         return (include.isEmpty() ? Stream.of(output.param("from").orElse("")) : include.stream())
                 .map(path -> root + "/" + path)
-                .anyMatch(path ->
-                        ClientResource.isIn(path, folder) || ClientResource.isIn(folder, path));
+                .anyMatch(path -> ClientResource.overlap(path, folder));
     }
 }
