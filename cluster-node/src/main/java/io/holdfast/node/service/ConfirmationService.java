@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.LifetimeApi.Confirmation;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
@@ -30,7 +31,14 @@ record ConfirmationService(ClusterStateStore store, InstantSource clock) {
         Boolean always = request.always();
         List<String> confirmed = Boolean.FALSE.equals(always) ? List.of() : sources;
         MachinesInService before = MachinesInService.of(state, client.id());
-        MachinesInService next = before.with(confirmed, machine, now);
+        MachinesInService next =
+                before.with(
+                        confirmed,
+                        machine,
+                        now,
+                        source ->
+                                LateBackup.knownMicros(
+                                        state, client.id(), machine.peer(), source, now));
         store.submit((always == null ? next : next.withReplicated(sources, always)).toCommand());
         return new Confirmation(
                 client.view().name(),

@@ -268,8 +268,8 @@ class ProtectionMergeTest {
     void applyingKeepsThisSitesConfirmationOfAMachine() {
         SplitSites sites = SplitSites.after(local);
         MachinesInService before = MachinesInService.of(local.state(), CRIT);
-        local.apply(before.with(List.of("/etc"), Site.DR, 1).toCommand());
-        sites.active().apply(before.with(List.of("/data"), Site.DR, 2).toCommand());
+        local.apply(before.with(List.of("/etc"), Site.DR, 1, _ -> 0).toCommand());
+        sites.active().apply(before.with(List.of("/data"), Site.DR, 2, _ -> 0).toCommand());
 
         sites.apply(sites.merge().reports().getFirst().resources().getFirst().id());
 

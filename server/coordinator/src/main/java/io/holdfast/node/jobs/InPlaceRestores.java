@@ -21,6 +21,7 @@ import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -109,7 +110,7 @@ public final class InPlaceRestores {
     }
 
     private static boolean replacesPartOf(JobRecord restore, String source) {
-        if (confirmedBy(restore).anyMatch(written -> overlap(source, written))) {
+        if (confirmedBy(restore).anyMatch(written -> ClientResource.overlap(source, written))) {
             return true;
         }
         Identifier output = JobPlanner.location(restore.job());
@@ -120,7 +121,10 @@ public final class InPlaceRestores {
             return false;
         }
         if (Source.isNamed(source) || Source.of(output).isPresent()) {
-            return Source.isNamed(source) && isTarget(Source.parse(source), output);
+            return Source.isNamed(source)
+                    && isSameServer(Source.parse(source), output)
+                    && ClientResource.overlap(
+                            placeOf(Source.parse(source).what()), placeOf(output.location()));
         }
         String from = output.param("from").orElse("");
         List<String> includes = JobPlanner.includes(output);
@@ -129,11 +133,23 @@ public final class InPlaceRestores {
                         join(
                                 output.location(),
                                 path.startsWith(from) ? path.substring(from.length()) : ""))
-                .anyMatch(written -> overlap(source, written));
+                .anyMatch(written -> ClientResource.overlap(source, written));
     }
 
-    private static boolean overlap(String one, String other) {
-        return MachinesInService.isIn(one, other) || MachinesInService.isIn(other, one);
+    /** The place of a source within its server. A remote counts as a folder, as in {@code drive:docs}. */
+    private static String placeOf(String what) {
+        return join(what.replaceFirst("^([^/]*:)", "$1/"), "");
+    }
+
+    /** The time up to which a job restores data; 0 for a backup, or if the restored backup's job is forgotten. */
+    static long restoredMicros(ClusterState state, JobRecord job) {
+        Optional<UUID> piece = JobPlanner.pieceOf(job.job()).filter(_ -> job.isRestore());
+        return state.jobsOf(job.client()).stream()
+                .flatMap(backup -> backup.row().stream())
+                .filter(row -> piece.equals(Optional.of(row.piece())))
+                .mapToLong(row -> endMicros(BackupFacts.of(row)))
+                .findFirst()
+                .orElse(0);
     }
 
     /** The folders that are excepted from {@link #confirmedBy}. */
@@ -187,15 +203,14 @@ public final class InPlaceRestores {
         if (WalSource.isBase(source) || WalSource.isWal(source)) {
             return target.get().method().equals(WalSource.BASE_METHOD);
         }
-        return isTarget(Source.parse(source), output);
+        Source named = Source.parse(source);
+        return isSameServer(named, output) && named.what().equals(output.location());
     }
 
-    private static boolean isTarget(Source named, Identifier output) {
+    private static boolean isSameServer(Source named, Identifier output) {
         Identifier input = named.identifier(output.endpoint(), "READ");
         return Source.of(output)
-                        .filter(target ->
-                                target.method().equals(named.method())
-                                        && target.what().equals(named.what()))
+                        .filter(target -> target.method().equals(named.method()))
                         .isPresent()
                 && input.param("device").equals(output.param("device"))
                 && NamedSourcePlanner.server(input).equals(NamedSourcePlanner.server(output));

@@ -1,16 +1,17 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -49,52 +50,48 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
         }
         MachinesInService machines = MachinesInService.of(state, job.client());
         Site machine = backup.machine().orElse(Site.LOCAL);
-        List<String> missed = new ArrayList<>();
-        for (String source : machines.unconfirmed(backup.sources(), machine, Long.MAX_VALUE)) {
-            List<MachinesInService.Change> changes =
-                    machines.changes().stream()
-                            .filter(change -> MachinesInService.isIn(source, change.source()))
-                            .toList();
-            boolean hasServedAgain =
-                    changes.stream()
-                            .anyMatch(change ->
-                                    change.machine() == machine
-                                            && change.fromMicros() > backup.timeMicros());
-            if (!hasServedAgain
-                    && (changes.isEmpty()
-                            || !wasAvailable(state, job, source, changes.getLast().fromMicros()))) {
-                missed.add(source);
-            }
-        }
-        return missed;
+        return machines.unconfirmed(backup.sources(), machine, Long.MAX_VALUE).stream()
+                .filter(source ->
+                        machines.lastChange(source, Long.MAX_VALUE)
+                                .map(entry -> entry.knownMicros() < backup.timeMicros())
+                                .orElse(true))
+                .toList();
     }
 
     /**
-     * Whether a backup had arrived when the other machine's data was chosen: by the restore that put it into service, or else at its entry.
-     * The arrival is not recorded, but it precedes the backup's protection.
+     * The time of the newest backup of a source that was available at a moment; 0 if there was none. A newer one that comes back is late.
+     *
+     * @param machine whose backups count
      */
-    private static boolean wasAvailable(
-            ClusterState state, JobRecord backup, String source, long entryMicros) {
-        Optional<JobRecord> restore =
-                state.jobsOf(backup.client()).stream()
-                        .filter(job ->
-                                job.isRestore()
-                                        && job.state().isComplete()
-                                        && job.epoch().compareTo(backup.epoch()) > 0
-                                        && job.openedMicros() < entryMicros)
-                        .filter(job ->
-                                InPlaceRestores.confirmedBy(job)
-                                        .anyMatch(
-                                                written -> MachinesInService.isIn(source, written)))
-                        .findFirst();
-        Optional<UUID> restored = restore.flatMap(job -> JobPlanner.pieceOf(job.job()));
-        return (backup.isProtected()
-                        && backup.protectedMicros()
-                                < restore.map(JobRecord::openedMicros).orElse(entryMicros))
-                || state.jobsOf(backup.client()).stream()
-                        .filter(job -> job.openedMicros() >= backup.openedMicros())
-                        .flatMap(job -> job.row().stream())
-                        .anyMatch(row -> restored.equals(Optional.of(row.piece())));
+    public static long knownMicros(
+            ClusterState state, UUID client, Site machine, String source, long atMicros) {
+        long newest = 0;
+        for (JobRecord job : state.jobsOf(client)) {
+            // The arrival of a recovered backup is not recorded, but it precedes its protection.
+            long arrival = job.recovered() ? job.protectedMicros() : job.endedMicros();
+            if (!job.isLiveBackup() || job.row().isEmpty() || arrival == 0 || arrival >= atMicros) {
+                continue;
+            }
+            BackupFacts backup = BackupFactsReader.of(state, job.row().get());
+            if (backup.machine().orElse(Site.LOCAL) == machine
+                    && (job.recovered()
+                            ? overlaps(backup.sources(), source)
+                            : supersedes(backup, source))) {
+                newest = Math.max(newest, backup.timeMicros());
+            }
+        }
+        return newest;
+    }
+
+    /** Whether a backup makes the earlier ones of a source needless. */
+    private static boolean supersedes(BackupFacts backup, String source) {
+        return backup.sources().stream().anyMatch(stored -> ClientResource.isIn(source, stored))
+                && !overlaps(backup.lacks(), source)
+                && BackupQuery.UNDATED.containing(source).clean().allows(backup);
+    }
+
+    private static boolean overlaps(List<String> sources, String source) {
+        return sources.stream().anyMatch(other -> ClientResource.overlap(other, source));
     }
 
     /** The warning for reports and restores. */

@@ -8,6 +8,7 @@ import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Site;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongBiFunction;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +69,13 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
     /** Confirms what a job that has succeeded proves. */
     void confirmBy(JobRecord job, Outcome outcome) throws InterruptedException {
         if (job.isLiveBackup() && !JobMachine.isOther(job)) {
+            for (JobRecord restore : restoresOfItsServers(job, outcome)) {
+                List<String> servers = InPlaceRestores.confirmedBy(restore).toList();
+                confirm(
+                        restore,
+                        job.openedMicros(),
+                        () -> unconfirmed(job).filter(servers::contains));
+            }
             Function<String, List<String>> contested = contestedParts(job);
             confirm(
                     job,
@@ -74,9 +83,7 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                     () ->
                             unconfirmed(job)
                                     .filter(source ->
-                                            runsOnRestoredFolder(job, source, outcome)
-                                                    || isUpToDate(
-                                                            contested.apply(source), outcome)));
+                                            isUpToDate(contested.apply(source), outcome)));
         } else if (job.isRestore()) {
             // A backup that began during the restore may have read half of it.
             long after =
@@ -111,13 +118,13 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                                         AgentReportTruncator.line(String.join(", ", sources))));
     }
 
-    private boolean runsOnRestoredFolder(JobRecord backup, String source, Outcome outcome) {
+    /** The restores that have written the folders on which the PostgreSQL servers of a backup run. */
+    private List<JobRecord> restoresOfItsServers(JobRecord backup, Outcome outcome) {
         return jobsOfEpoch(backup)
                 .filter(job -> job.isRestore() && job.state().isComplete())
                 .filter(restore ->
                         outcome.getTotals().getRestoredByList().contains(restore.id().toString()))
-                .flatMap(InPlaceRestores::confirmedBy)
-                .anyMatch(source::equals);
+                .toList();
     }
 
     /** Without an answer from the catalogs, the sources stay unconfirmed and the job goes on. */
@@ -127,12 +134,7 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
             List<String> sources = proven.get().toList();
             for (int i = 0; i < MAX_ATTEMPTS && !sources.isEmpty(); i++) {
                 MachinesInService machines = MachinesInService.of(store.state(), job.client());
-                MachinesInService next =
-                        machines.with(sources, machineOf(job), fromMicros)
-                                .with(
-                                        InPlaceRestores.leftOutdatedBy(job),
-                                        machineOf(job).peer(),
-                                        fromMicros + 1);
+                MachinesInService next = confirmed(store.state(), job, sources, fromMicros);
                 if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))) {
                     return;
                 }
@@ -141,6 +143,33 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
         } catch (ApiException e) {
             LOG.warn("Job {} confirms no source: {}", job.id(), e.getMessage());
         }
+    }
+
+    /**
+     * Puts the machine of a job into service for these sources. Pure.
+     *
+     * @param proof the job whose order has chosen the machine's data
+     */
+    static MachinesInService confirmed(
+            ClusterState state, JobRecord proof, List<String> sources, long fromMicros) {
+        Site machine =
+                JobMachine.of(proof, JobPlanner.clientOf(StateQueries.in(state), proof).view());
+        long restored = InPlaceRestores.restoredMicros(state, proof);
+        ToLongBiFunction<Site, String> known =
+                (of, source) ->
+                        LateBackup.knownMicros(
+                                state, proof.client(), of, source, proof.openedMicros());
+        return MachinesInService.of(state, proof.client())
+                .with(
+                        sources,
+                        machine,
+                        fromMicros,
+                        source -> Math.max(restored, known.applyAsLong(machine.peer(), source)))
+                .with(
+                        InPlaceRestores.leftOutdatedBy(proof),
+                        machine.peer(),
+                        fromMicros + 1,
+                        folder -> known.applyAsLong(machine, folder));
     }
 
     private Stream<JobRecord> jobsOfEpoch(JobRecord job) {

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,15 +45,21 @@ public record MachinesInService(
     /** The field of the note with the changes, one per line. */
     public static final String CHANGES = "changes";
 
-    /** A machine's entry into service for a source and all below it, in epoch microseconds. */
-    public record Change(long fromMicros, Site machine, String source) {
+    /**
+     * A machine's entry into service for a source and all below it. Times are epoch microseconds.
+     *
+     * @param knownMicros the time of the other machine's newest backup that the decision took into account
+     */
+    public record Change(long fromMicros, long knownMicros, Site machine, String source) {
+        /** Reads {@code FROM[,KNOWN] MACHINE SOURCE}. */
         private static Change parse(String line) {
             String[] words = line.split(" ", 3);
-            return new Change(Long.parseLong(words[0]), Site.valueOf(words[1]), words[2]);
+            List<Long> times = Stream.of(words[0].split(",", 2)).map(Long::valueOf).toList();
+            return new Change(times.getFirst(), times.getLast(), Site.valueOf(words[1]), words[2]);
         }
 
         private String text() {
-            return fromMicros + " " + machine.name() + " " + source;
+            return fromMicros + "," + knownMicros + " " + machine.name() + " " + source;
         }
     }
 
@@ -100,11 +107,14 @@ public record MachinesInService(
 
     /** The machine that was in service for a source at a time. */
     public Site at(String source, long micros) {
+        return lastChange(source, micros).map(Change::machine).orElse(Site.LOCAL);
+    }
+
+    /** The change that was in force for a source at a time. */
+    public Optional<Change> lastChange(String source, long micros) {
         return changes.reversed().stream()
                 .filter(change -> change.fromMicros() <= micros && isIn(source, change.source()))
-                .map(Change::machine)
-                .findFirst()
-                .orElse(Site.LOCAL);
+                .findFirst();
     }
 
     /** The sources, or folders in them, for which a machine was not in service at a time. */
@@ -134,15 +144,25 @@ public record MachinesInService(
         return replicated.stream().anyMatch(above -> isIn(source, above));
     }
 
-    /** Puts a machine into service. Later changes of these sources are dropped: only a wrong clock can have dated them. */
-    public MachinesInService with(List<String> sources, Site machine, long fromMicros) {
+    /**
+     * Puts a machine into service. Later changes of these sources are dropped: only a wrong clock can have dated them.
+     *
+     * @param knownMicros gives {@link Change#knownMicros} for a source
+     */
+    public MachinesInService with(
+            List<String> sources,
+            Site machine,
+            long fromMicros,
+            ToLongFunction<String> knownMicros) {
         List<Change> next = new ArrayList<>(changes);
         next.removeIf(change ->
                 change.fromMicros() >= fromMicros
                         && sources.stream().anyMatch(source -> isIn(change.source(), source)));
-        new MachinesInService(client, next, replicated, version)
-                .unconfirmed(sources, machine, fromMicros)
-                .forEach(source -> next.add(new Change(fromMicros, machine, serverOf(source))));
+        MachinesInService kept = new MachinesInService(client, next, replicated, version);
+        for (String source : kept.unconfirmed(sources, machine, fromMicros)) {
+            String server = serverOf(source);
+            next.add(new Change(fromMicros, knownMicros.applyAsLong(server), machine, server));
+        }
         return new MachinesInService(client, next, replicated, version);
     }
 

@@ -40,7 +40,7 @@ class ConfirmedBackupsTest {
         TestCluster cluster = TestCluster.create();
         cluster.apply(
                 MachinesInService.of(cluster.state(), TestCluster.CRIT)
-                        .with(List.of("/srv/restored"), Site.DR, 0)
+                        .with(List.of("/srv/restored"), Site.DR, 0, _ -> 0)
                         .toCommand());
         List<CatalogRow> rows = new ArrayList<>();
         for (String backup : backups.split(" ", -1)) {

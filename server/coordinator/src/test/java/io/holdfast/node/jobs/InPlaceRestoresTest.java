@@ -37,6 +37,7 @@ class InPlaceRestoresTest {
         "postgres://shop, , , /dump, REFUSE, ",
         "files:///xyz?device:fc0, , , files:///xyz?device:fc0, ALWAYS, files:///xyz?device:fc0",
         "files:///xyz?device:fc0, , , files:///xyz?device:fc1, ALWAYS, ",
+        "rclone://sftp:docs, , , rclone://sftp:/docs, ALWAYS, ",
         "mariadb://shop, , , mariadb://shop?until:2026, ALWAYS, ",
         "pgbase://main, , , pgbase:///srv/pg, REFUSE, pgbase://main"
     })

@@ -776,7 +776,7 @@ class JobRunnerTest {
                         cluster -> {
                             cluster.apply(
                                     MachinesInService.of(cluster.state(), TestCluster.CRIT)
-                                            .with(List.of("/data"), Site.DR, 0)
+                                            .with(List.of("/data"), Site.DR, 0, _ -> 0)
                                             .toCommand());
                             var _ =
                                     cluster.complete(

@@ -2,7 +2,7 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.node.state.MachinesInService;
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -12,6 +12,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Site;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,21 +28,47 @@ class LateBackupTest {
     private final StateCommand adoption =
             new StateCommand.PieceRecovered(stranded, TestCluster.LOCAL_LINEAGE);
 
-    private void putIntoService(Site machine) {
+    private int jobs = 10;
+
+    private void putIntoService() {
+        JobRecord backup = dr.backup(TestCluster.CRIT, ++jobs);
+        confirm(backup, List.of("/data"));
+        dr.complete(backup);
+    }
+
+    private void confirm(JobRecord job, List<String> sources) {
         dr.apply(
-                MachinesInService.of(dr.state(), TestCluster.CRIT)
-                        .with(List.of("/data"), machine, dr.now() + 1)
+                MachineConfirmer.confirmed(dr.state(), job, sources, job.openedMicros() + 1)
                         .toCommand());
+    }
+
+    private JobRecord backUp(TestCluster site, String source) {
+        jobs++;
+        Job job =
+                JobPlanner.backup(
+                        site.lookup(),
+                        site.lookup().client("crit"),
+                        source,
+                        TestCluster.jobId(jobs),
+                        TestCluster.pieceId(jobs));
+        return site.complete(site.open(job, "backup", TestCluster.CRIT, "full"));
+    }
+
+    private void adopt(JobRecord backup) {
+        dr.apply(new StateCommand.PieceRecovered(backup, TestCluster.LOCAL_LINEAGE))
+                .markProtected(backup);
     }
 
     @Test
     void aBackupIsLateFromTheReturnUntilItsMachineServesAgain() {
-        putIntoService(Site.DR);
+        putIntoService();
         dr.handOver("l1", local).apply(adoption);
         assertThat(LateBackup.all(dr.state()))
                 .extracting(late -> late.row().piece())
                 .containsExactly(TestCluster.pieceId(1));
-        putIntoService(Site.LOCAL);
+        dr.markProtected(stranded);
+        dr.switchover(new Epoch(3, Site.LOCAL));
+        putIntoService();
         assertThat(LateBackup.all(dr.state())).isEmpty();
     }
 
@@ -60,23 +87,30 @@ class LateBackupTest {
                         false,
                         false,
                         null,
-                        TestCluster.jobId(9));
+                        TestCluster.jobId(++jobs));
         return dr.open(
-                InPlaceRestores.withConfirmed(dr.state(), client, job, row, Stream::empty),
+                InPlaceRestores.withConfirmed(dr.state(), client, job, row, this::history),
                 "restore",
                 client.id(),
                 "");
     }
 
+    private Stream<CatalogRow> history() {
+        return dr.state().jobsOf(TestCluster.CRIT).stream()
+                .flatMap(job ->
+                        job.row().stream()
+                                .map(row -> new CatalogRow(row, job.pieceHeader().orElseThrow())));
+    }
+
     private void finish(JobRecord restore) {
+        confirm(restore, InPlaceRestores.confirmedBy(restore).toList());
         dr.end(restore, JobState.COMPLETE, "");
-        putIntoService(Site.DR);
     }
 
     @Test
     void oneThatArrivedAfterTheReportIsLate() {
         dr.handOver("l1", local);
-        putIntoService(Site.DR);
+        putIntoService();
         dr.apply(adoption).markProtected(stranded);
         assertThat(LateBackup.all(dr.state())).hasSize(1);
     }
@@ -111,7 +145,7 @@ class LateBackupTest {
     })
     void aRestoreOverAnyPartOfItIsWarned(
             String from, String include, String target, Overwrite overwrite, boolean warned) {
-        putIntoService(Site.DR);
+        putIntoService();
         dr.handOver("l1", local).apply(adoption).markProtected(stranded);
         dr.switchover(new Epoch(3, Site.LOCAL));
         JobRecord restore = restore(replicated, from, include, target, overwrite);
@@ -121,14 +155,90 @@ class LateBackupTest {
     @Test
     void oneThatArrivedBeforeTheStandInEnteredServiceIsNot() {
         dr.handOver("l1", local).apply(adoption).markProtected(stranded);
-        putIntoService(Site.DR);
+        putIntoService();
         assertThat(LateBackup.all(dr.state())).isEmpty();
+    }
+
+    @Test
+    void oneOfAFolderThatWasRestoredSeparatelyIsLate() {
+        JobRecord folder = backUp(local, "/data/docs");
+        JobRecord late = backUp(local, "/data/docs");
+        adopt(folder);
+        dr.pass(Duration.ofHours(1));
+        JobRecord whole = restore(replicated, null, null, "/data", Overwrite.CHANGED);
+        assertThat(InPlaceRestores.leftOutdatedBy(whole)).containsExactly("/data/docs");
+        finish(whole);
+        finish(restore(folder, null, null, "/data/docs", Overwrite.CHANGED));
+        dr.handOver("l1", local);
+        adopt(late);
+
+        assertThat(LateBackup.of(dr.state(), TestCluster.CRIT))
+                .extracting(LateBackup::row)
+                .containsExactly(late.row().orElseThrow());
+    }
+
+    @Test
+    void theAnswerDoesNotNeedTheJobOfTheRestore() {
+        dr.handOver("l1", local).apply(adoption);
+        JobRecord restore = restore(stranded, null, null, "/data", Overwrite.CHANGED);
+        confirm(restore, List.of("/data"));
+        dr.end(restore, JobState.CANCELLED, "stands for a job that is forgotten");
+
+        assertThat(LateBackup.all(dr.state())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "files:///xyz?device:fc0, files:///xyz/docs?device:fc0, true",
+        "files:///xyz?device:fc0, files:///xyz2?device:fc0, false",
+        "files:///xyz?device:fc0, files:///xyz?device:fc1, false",
+        "files:///xyz?device:fc0, /xyz, false",
+        "rclone://drive:team, rclone://drive:team/docs, true",
+        "rclone://drive:, rclone://drive:docs, true",
+        "rclone://drive:team, rclone://drive:copy, false",
+        "postgres://shop, postgres://shop?trusted, true",
+        "postgres://shop, postgres://shop2?trusted, false"
+    })
+    void aRestoreIntoANamedSourceIsWarned(String source, String target, boolean warned) {
+        JobRecord older = backUp(local, source);
+        JobRecord late = backUp(local, source);
+        confirm(dr.markProtected(backUp(dr, source)), List.of(source));
+        dr.handOver("l1", local);
+        adopt(late);
+        dr.switchover(new Epoch(3, Site.LOCAL));
+
+        JobRecord restore = restore(older, null, null, target, Overwrite.ALWAYS);
+
+        assertThat(InPlaceRestores.overwritten(dr.state(), restore).isPresent()).isEqualTo(warned);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/data, 0", "/data/docs, 1"})
+    void onlyANewerBackupOfTheWholeSourceSupersedesIt(String source, int late) {
+        dr.pass(Duration.ofHours(1));
+        Job job =
+                JobPlanner.backup(
+                        local.lookup(),
+                        local.lookup().client("crit"),
+                        source,
+                        TestCluster.jobId(3),
+                        TestCluster.pieceId(3));
+        dr.complete(
+                dr.open(
+                        JobMachine.onOtherMachine(job, dr.now()),
+                        "backup",
+                        TestCluster.CRIT,
+                        "full"));
+        putIntoService();
+        dr.handOver("l1", local).apply(adoption);
+
+        assertThat(LateBackup.all(dr.state())).hasSize(late);
     }
 
     @Test
     void oneThatWasAdoptedWithoutAReturnIsNot() {
         dr.apply(adoption);
-        putIntoService(Site.DR);
+        putIntoService();
         assertThat(LateBackup.of(dr.state(), TestCluster.CRIT)).isEmpty();
     }
 }

@@ -163,7 +163,7 @@ class MarkedBackupsTest {
     private void putIntoService(Site machine, int index) {
         cluster.apply(
                 MachinesInService.of(cluster.reread().state(), TestCluster.CRIT)
-                        .with(List.of("/data"), machine, rows.get(index).backupTimeMicros())
+                        .with(List.of("/data"), machine, rows.get(index).backupTimeMicros(), _ -> 0)
                         .toCommand());
     }
 
