@@ -7,6 +7,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -173,6 +174,26 @@ public final class LeaderRouter {
                 }
             }
         }
+        requireState();
         return here.get();
+    }
+
+    /** @throws ApiException UNAVAILABLE while this node has not received the cluster state */
+    StateQueries lookup() {
+        requireState();
+        return StateQueries.in(log.state());
+    }
+
+    /** Without the state, every list would seem empty. */
+    private void requireState() {
+        if (!log.state().isSeeded()) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "Node " + self + " has not received the cluster state yet",
+                    "Ask another node, or try again; see: holdfast status",
+                    site.epoch().toString(),
+                    site.role(),
+                    null);
+        }
     }
 }

@@ -148,18 +148,18 @@ public final class NodeApiService implements CoreApi {
         this.roster = roster;
         this.alerts = alerts;
         this.certificates = certificates;
-        this.pieces = new PieceService(this::lookup, peers, marker, status);
+        this.pieces = new PieceService(router::lookup, peers, marker, status);
         this.resources =
                 new ResourceService(log, gc, pieces::need, certificates::isSigned, clock, live);
         this.work =
                 new JobService(
-                        this::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
+                        router::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
         this.confirmations = new ConfirmationService(log, clock);
         this.nodes = nodes;
         this.parts =
                 List.of(
-                        new BrowseService(this::lookup, router, peers, pieces),
-                        new ImportService(this::lookup, router, work, jobs, certificates, clock));
+                        new BrowseService(router::lookup, router, peers, pieces),
+                        new ImportService(router::lookup, router, work, jobs, certificates, clock));
     }
 
     /** Further parts of the API that build on this one's services. */
@@ -170,20 +170,6 @@ public final class NodeApiService implements CoreApi {
     /** The request router, for the other parts of the API. */
     public LeaderRouter serving() {
         return router;
-    }
-
-    /** @throws ApiException UNAVAILABLE while this node has not received the cluster state */
-    private StateQueries lookup() {
-        if (!log.state().isSeeded()) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
-                    "Node " + self + " has not received the cluster state yet",
-                    "Ask another node, or try again; see: holdfast status",
-                    site.epoch().toString(),
-                    site.role(),
-                    null);
-        }
-        return StateQueries.in(log.state());
     }
 
     // ---------------------------------------------------------------- status
@@ -371,7 +357,7 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public LossLedgerView lossLedger() {
-        return ApiViewFactory.lossLedger(log.state(), site.lastContactMicros());
+        return ApiViewFactory.lossLedger(router.lookup().state(), site.lastContactMicros());
     }
 
     @Override
@@ -485,7 +471,7 @@ public final class NodeApiService implements CoreApi {
             return rehearsals.run(
                     work.id(request.operation()), request, report -> putResource(report).result());
         }
-        Mbr mbr = lookup().mbr();
+        Mbr mbr = router.lookup().mbr();
         Site passive = site.epoch().site().peer();
         NodeAddress node =
                 status.reachable().stream()
@@ -581,7 +567,8 @@ public final class NodeApiService implements CoreApi {
                 () ->
                         piece == null
                                 ? verifications.verify(request)
-                                : verifications.verify(request, pieces.row(lookup(), piece)));
+                                : verifications.verify(
+                                        request, pieces.row(router.lookup(), piece)));
     }
 
     // ---------------------------------------------------------------- the end of data
@@ -682,7 +669,7 @@ public final class NodeApiService implements CoreApi {
             return all;
         }
         List<NodeAddress> reachable = status.reachable();
-        for (NodeAddress node : lookup().mbr().others(self)) {
+        for (NodeAddress node : router.lookup().mbr().others(self)) {
             try {
                 if (!reachable.contains(node)) {
                     all.add(CertificateManager.unanswered(node));
@@ -715,7 +702,7 @@ public final class NodeApiService implements CoreApi {
     public List<String> renewCertificates(Renewals renewals) {
         List<String> renewed = new ArrayList<>(certificates.renew(renewals));
         if (!LeaderRouter.isSentOn()) {
-            for (NodeAddress node : lookup().mbr().others(self)) {
+            for (NodeAddress node : router.lookup().mbr().others(self)) {
                 try {
                     renewed.addAll(api(node).renewCertificates(renewals));
                 } catch (ApiException e) {
@@ -738,7 +725,7 @@ public final class NodeApiService implements CoreApi {
     @Override
     public IdentifierView resolve(String identifier) {
         try {
-            return lookup().view(identifier);
+            return router.lookup().view(identifier);
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
