@@ -38,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
@@ -338,7 +339,7 @@ final class ClusterClient implements AutoCloseable {
 
     /** Tries each node in turn until one responds. A permanent refusal is not retried. */
     <T> T read(Function<NodeApi, T> call) {
-        return inTurn(look(context.nodes()), call);
+        return whenSettled(call, _ -> false);
     }
 
     /** As {@link #read}, for what is asked repeatedly: an answer may be of a node that led until seconds ago. */
@@ -384,19 +385,30 @@ final class ClusterClient implements AutoCloseable {
      * roles, as after the loss of a leader, nothing was done: it is asked again for a while.
      */
     <T> T write(Function<NodeApi, T> call) {
+        return whenSettled(call, ClusterClient::isPassing);
+    }
+
+    /** Repeats a call for a while if the cluster is starting, or if it fails for an election. */
+    private <T> T whenSettled(Function<NodeApi, T> call, Predicate<ApiException> isElection) {
         long began = System.nanoTime();
         for (boolean told = false; ; told = true) {
+            List<NodeHealth> nodes = look(context.nodes());
             try {
-                return inTurn(look(context.nodes()), call);
+                return inTurn(nodes, call);
             } catch (ApiException e) {
-                if (!isPassing(e) || System.nanoTime() - began > SETTLING.toNanos()) {
+                boolean elects = isElection.test(e);
+                if (!(elects || isStarting(e, nodes))
+                        || System.nanoTime() - began > SETTLING.toNanos()) {
                     throw e;
                 }
                 if (!told) {
                     notes.accept(
-                            "The active site is "
-                                    + e.mode()
-                                    + ": it is electing a leader. Waiting for up to "
+                            (elects
+                                            ? "The active site is "
+                                                    + e.mode()
+                                                    + ": it is electing a leader"
+                                            : "No node that answers has the cluster state yet")
+                                    + ". Waiting for up to "
                                     + SETTLING.toSeconds()
                                     + " s (Ctrl-C to cancel).");
                 }
@@ -422,6 +434,21 @@ final class ClusterClient implements AutoCloseable {
                                     : health.role().equals("ACTIVE")
                                             || PASSING.contains(health.role());
                         });
+    }
+
+    /** Whether nothing was done because the nodes that answer have no cluster state yet. */
+    private static boolean isStarting(ApiException e, List<NodeHealth> nodes) {
+        List<HealthView> answers =
+                nodes.stream()
+                        .filter(n -> n.node().site() != Site.WITNESS)
+                        .map(NodeHealth::health)
+                        .filter(Objects::nonNull)
+                        .toList();
+        return e.kind() == ApiException.Kind.UNAVAILABLE
+                && !answers.isEmpty()
+                && answers.stream()
+                        .noneMatch(
+                                health -> health.checks().getOrDefault("raft", "ok").equals("ok"));
     }
 
     private static boolean isPassing(ApiException e) {

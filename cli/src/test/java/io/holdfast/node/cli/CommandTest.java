@@ -159,6 +159,7 @@ class CommandTest {
             node.needs = List.of();
             node.meanwhile = () -> {};
             node.busy = () -> {};
+            node.raft = "ok";
             node.steps = List::of;
             node.outcome = JobView.State.COMPLETE;
             node.level = Level.PROTECTED;
@@ -1288,6 +1289,30 @@ class CommandTest {
                 .contains("holdfast failover");
         LOCAL.problem = DR.problem;
         assertThat(asked("backup", "crit").err()).contains("go there");
+    }
+
+    @Test
+    void aCommandWaitsForANodeThatLoadsTheClusterState() throws IOException {
+        Path alone = cluster.resolve("operator/alone.json");
+        Files.writeString(
+                alone,
+                Files.readString(context)
+                        .replace("127.0.0.1:" + SERVERS.get(0).port(), "127.0.0.1:1"));
+        DR.raft = "not loaded";
+        DR.problem =
+                new ApiException(
+                        ApiException.Kind.UNAVAILABLE, "no state", "", "1.local", "STANDBY", null);
+        DR.busy =
+                () -> {
+                    if (!Set.of("health").containsAll(DR.asked)) {
+                        DR.problem = null;
+                    }
+                };
+
+        Result r = holdfast("jobs", "--context", alone.toString());
+
+        assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
+        assertThat(r.err()).contains("Waiting for up to 20 s");
     }
 
     /** Until it answers, the standby's refusal says nothing: nobody is sent to a failover. */

@@ -100,6 +100,9 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     /** Runs before a question for its health is answered. */
     public volatile Runnable busy = () -> {};
 
+    /** The health check of the cluster state. */
+    public volatile String raft = "ok";
+
     /** State of jobs that are started. */
     public volatile JobView.State outcome = JobView.State.COMPLETE;
 
@@ -222,7 +225,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
         asked.add("health");
         busy.run();
         return new HealthView(
-                "UP", node, "local", role, "1.local", writable, Map.of("raft", "ok"), null);
+                "UP", node, "local", role, "1.local", writable, Map.of("raft", raft), null);
     }
 
     @Override
