@@ -140,7 +140,7 @@ final class AccountSupport {
                         .orElse(now.minus(CertificateAuthority.EARLY));
         Instant begin = RevokeSupport.known(cluster).begin(subject(name), wanted);
         if (begin.isAfter(now)) {
-            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // revoked in this very second
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // replaced in this very second
         }
         return begin;
     }

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
@@ -8,8 +9,10 @@ import io.holdfast.standard.RevocationResource;
 import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationLookup;
 import java.security.cert.CertificateException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +56,10 @@ final class RevokeSupport {
                         new CertificateApi.Revoke(signed, cluster.context().operator(), reason)));
     }
 
-    /** What the cluster state says is revoked. */
+    /**
+     * What the cluster state says is revoked. Waits out the second in which a revocation was signed, because a replacement
+     * certificate is valid only from the next one.
+     */
     static RevocationLookup known(ClusterClient cluster) {
         Map<String, Instant> until = new HashMap<>();
         for (ResourceView view :
@@ -67,6 +73,11 @@ final class RevokeSupport {
             } catch (CertificateException e) {
                 // Nobody obeys it, either.
             }
+        }
+        Instant now = InstantSource.system().instant();
+        Instant second = now.truncatedTo(ChronoUnit.SECONDS);
+        if (until.containsValue(second)) {
+            Uninterruptibles.sleepUninterruptibly(Duration.between(now, second.plusSeconds(1)));
         }
         return subject -> Optional.ofNullable(until.get(subject));
     }

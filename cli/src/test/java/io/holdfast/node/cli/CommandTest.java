@@ -25,6 +25,7 @@ import io.holdfast.node.api.StepView;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.rest.PortalSessionResolver;
@@ -34,7 +35,9 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -45,6 +48,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -1313,6 +1317,28 @@ class CommandTest {
 
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
         assertThat(r.err()).contains("Waiting for up to 20 s");
+    }
+
+    @Test
+    void aCertificateThatFollowsARevocationIsValidAtOnce() throws IOException {
+        try (ClusterClient client = ClusterClient.open(OperatorContext.read(context), _ -> {})) {
+            var _ = RevokeSupport.known(client);
+            String signed =
+                    Revocation.sign(
+                                    client.identity(),
+                                    List.of("operator/ada"),
+                                    InstantSource.system())
+                            .text();
+            LOCAL.resources.add(
+                    ResourceView.of(
+                            new RevocationResource("ada", signed, "operator", "")
+                                    .toResource(new UUID(9, 9)),
+                            1));
+
+            assertThat(RevokeSupport.known(client).begin("operator/ada", Instant.EPOCH))
+                    .isAfter(Instant.EPOCH)
+                    .isBeforeOrEqualTo(Instant.now());
+        }
     }
 
     /** Until it answers, the standby's refusal says nothing: nobody is sent to a failover. */
