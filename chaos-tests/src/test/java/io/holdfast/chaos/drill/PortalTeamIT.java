@@ -2,6 +2,7 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.Locator;
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -150,6 +151,14 @@ class PortalTeamIT extends PortalFixture {
         browser.look("portal-browse-two");
         browser.press("Versions\\s+of payroll");
         browser.await("2 versions of payroll");
+        Locator newest = browser.page.locator("input[name=point]").first();
+        assertThat(newest.isChecked()).isTrue();
+        holdfast(0, "mark " + newest.inputValue() + " bad --reason encrypted");
+        browser.page.reload();
+        assertThat(main()).containsOnlyOnce("(bad)");
+        assertThat(newest.isChecked()).isFalse();
+        browser.look("portal-versions-bad");
+        holdfast(0, "mark " + newest.inputValue() + " good --reason checked");
         browser.page.locator("input[name=point]").last().check();
         browser.field("Another of my systems").check();
         browser.look("portal-versions");
