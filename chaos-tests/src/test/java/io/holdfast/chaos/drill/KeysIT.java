@@ -24,9 +24,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The passphrase changes, and the backups from before stay restorable in every way. */
 class KeysIT {
@@ -65,6 +68,42 @@ class KeysIT {
 
             assertThat(small.holdfast.say("key", "remove", retired).err())
                     .contains("client 'crit' had it");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyAnotherNewPassphraseBeginsARotationOverAnUnfinishedOne(boolean keepCa)
+            throws Exception {
+        try (SmallCluster started = SmallCluster.oneSite()) {
+            cluster = started;
+            UUID old = cluster.backup();
+            Path second = passphrase("second");
+            Path third = passphrase("third");
+            Function<Path, Object[]> rotateTo =
+                    next ->
+                            new Object[] {
+                                "key",
+                                "rotate",
+                                "--yes",
+                                "--keep-ca=" + keepCa,
+                                "--new-passphrase-file",
+                                next
+                            };
+            cluster.sh("chattr +i cluster/operator/identity");
+            try {
+                run(1, cluster.passphrase, rotateTo.apply(second));
+                assertThat(run(1, second, rotateTo.apply(second))).contains("It is continued");
+            } finally {
+                cluster.sh("chattr -i cluster/operator/identity");
+            }
+
+            run(0, second, rotateTo.apply(third));
+
+            run(1, second, "key", "check");
+            run(0, third, "key", "check");
+            cluster.restoresTo(cluster.backup(), TreeDigest.of(cluster.source), "new");
+            cluster.restoresTo(old, TreeDigest.of(cluster.source), "old");
         }
     }
 

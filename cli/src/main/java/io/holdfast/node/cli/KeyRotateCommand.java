@@ -93,26 +93,38 @@ final class KeyRotateCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws IOException, CertificateException {
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        Optional<char[]> given = Optional.empty();
         try {
-            return rotate(cluster, output, new KeyringEditor(cluster, passphrase), passphrase);
+            KeyringEditor editor = new KeyringEditor(cluster, passphrase);
+            given = next.readFile();
+            return rotate(cluster, output, editor, passphrase, given);
         } finally {
+            given.ifPresent(fresh -> Arrays.fill(fresh, '\0'));
             Arrays.fill(passphrase, '\0');
         }
     }
 
+    /** @param given the new passphrase, if a file has it */
     private int rotate(
-            ClusterClient cluster, CommandOutput output, KeyringEditor editor, char[] passphrase)
+            ClusterClient cluster,
+            CommandOutput output,
+            KeyringEditor editor,
+            char[] passphrase,
+            Optional<char[]> given)
             throws IOException, CertificateException {
         IssuerRotation issuers = new IssuerRotation(cluster);
         DomainRotation domains = new DomainRotation(cluster, editor);
-        boolean continues =
+        boolean unfinished =
                 domains.isUnfinished() || (!keepCa && issuers.isUnfinished(editor.members()));
+        // A passphrase that is not set yet begins a new rotation, which also finishes the old one.
+        boolean continues =
+                unfinished && given.map(fresh -> editor.nameOf(fresh).isPresent()).orElse(true);
         Optional<Saved<?>> saved = Optional.empty();
         if (continues) {
             output.note(
                     "An earlier rotation is unfinished. It is continued; the passphrase stays.");
         } else {
-            saved = Optional.of(begin(cluster, output, editor, passphrase));
+            saved = Optional.of(begin(cluster, output, editor, passphrase, given));
         }
         boolean newCa = !keepCa && issuers.isUnfinished(editor.members());
         // First, because agents will refuse a move that is signed under the former CA.
@@ -160,7 +172,11 @@ final class KeyRotateCommand extends ApiCommand {
 
     /** Checks all that can be checked, asks, and writes the new keyring and keys. */
     private Saved<?> begin(
-            ClusterClient cluster, CommandOutput output, KeyringEditor editor, char[] passphrase)
+            ClusterClient cluster,
+            CommandOutput output,
+            KeyringEditor editor,
+            char[] passphrase,
+            Optional<char[]> given)
             throws IOException {
         Path home = cluster.context().clusterDir();
         Path rootFolder = root == null ? ClusterFolderLayout.rootAuthority(home) : root;
@@ -170,7 +186,7 @@ final class KeyRotateCommand extends ApiCommand {
             new IssuerRotation(cluster).requirePossible();
         }
         unprotected.requireDrOrAccepted(cluster);
-        char[] fresh = next.read();
+        char[] fresh = given.isPresent() ? given.get() : next.read();
         try {
             editor.requireNew(fresh);
             confirmation.require(
@@ -237,6 +253,9 @@ final class KeyRotateCommand extends ApiCommand {
         return "The keys are rotated. The next backup of "
                 + Counts.of(result.clients(), "client")
                 + " is sent in full, with new keys.\n"
+                + (result.continued()
+                        ? "This has finished an earlier rotation, and set no passphrase. After another leak, run it again.\n"
+                        : "")
                 + (result.newCa()
                         ? "The former CA is revoked. Nodes and users have new certificates; agents get theirs when a node next reaches them.\n"
                         : "The CA is unchanged: an earlier passphrase and an old MBR may still create an administrator.\n")

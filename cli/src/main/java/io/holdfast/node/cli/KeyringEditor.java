@@ -208,16 +208,24 @@ final class KeyringEditor {
 
     /** With one passphrase under two names, removing either would withdraw nothing. */
     void requireNew(char[] next) {
-        String name;
-        try {
-            name = keyring.keyring().unlock(next).name();
-        } catch (WrongPassphrase e) {
-            return;
+        Optional<String> name = nameOf(next);
+        if (name.isPresent()) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "The new passphrase is in use already, as "
+                            + name.get()
+                            + "; nothing was changed.",
+                    "Choose another one.");
         }
-        throw new CliException(
-                ExitCode.USAGE,
-                "The new passphrase is in use already, as " + name + "; nothing was changed.",
-                "Choose another one.");
+    }
+
+    /** The name of a passphrase in the keyring; empty if it is not in it. */
+    Optional<String> nameOf(char[] candidate) {
+        try {
+            return Optional.of(keyring.keyring().unlock(candidate).name());
+        } catch (WrongPassphrase e) {
+            return Optional.empty();
+        }
     }
 
     /** Makes this the cluster's keyring. */

@@ -59,6 +59,11 @@ final class PassphraseCommand {
             return PassphraseReader.readNew(file);
         }
 
+        /** Empty if the passphrase is to be typed. */
+        Optional<char[]> readFile() throws IOException {
+            return file == null ? Optional.empty() : Optional.of(read());
+        }
+
         Keyring.Unlocked set(KeyringEditor editor, String name) throws IOException {
             char[] next = read();
             try {
