@@ -1276,13 +1276,16 @@ class CommandTest {
                 .doesNotContain("Start one");
     }
 
-    @Test
-    void aStandbyWhoseActiveSiteIsAwayPointsToFailover() throws IOException {
-        Path alone = cluster.resolve("operator/alone.json");
-        Files.writeString(
-                alone,
+    private static Path contextWithoutActiveNode() throws IOException {
+        return Files.writeString(
+                cluster.resolve("operator/alone.json"),
                 Files.readString(context)
                         .replace("127.0.0.1:" + SERVERS.get(0).port(), "127.0.0.1:1"));
+    }
+
+    @Test
+    void aStandbyWhoseActiveSiteIsAwayPointsToFailover() throws IOException {
+        Path alone = contextWithoutActiveNode();
         DR.problem =
                 new ApiException(
                         ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
@@ -1297,11 +1300,7 @@ class CommandTest {
 
     @Test
     void aCommandWaitsForANodeThatLoadsTheClusterState() throws IOException {
-        Path alone = cluster.resolve("operator/alone.json");
-        Files.writeString(
-                alone,
-                Files.readString(context)
-                        .replace("127.0.0.1:" + SERVERS.get(0).port(), "127.0.0.1:1"));
+        Path alone = contextWithoutActiveNode();
         DR.raft = "not loaded";
         DR.problem =
                 new ApiException(
