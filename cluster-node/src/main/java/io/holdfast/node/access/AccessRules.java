@@ -62,7 +62,7 @@ final class AccessRules {
                 (r, writing) -> r.forClient(writing.client()).writeMessage(writing));
     }
 
-    /** Sums cannot be narrowed afterwards: the first two are made of the caller's clients alone. */
+    /** Totals cannot be filtered afterwards, so history and job search compute them from the caller's clients only. */
     private void history() {
         somewhere(VIEW, "history", (scope, call) -> call.on(scope.api()));
         judged(VIEW, "searchJobs", JobSearchApi.Search.class, ScopedViews::found);
@@ -70,7 +70,7 @@ final class AccessRules {
         judged(VIEW, "jobCourse", UUID.class, ScopedViews::course);
     }
 
-    /** To sign an order takes the passphrase, and the right to see sealed pieces. */
+    /** Signing a group restore order needs the passphrase and the permission to read sealed backups. */
     private void groups() {
         whole(RESTORE, "prepareGroupRestore", "startGroupRestore", "cancelGroupRestore");
         whole(VIEW, "groupRestores", "groupRestore");
@@ -110,7 +110,7 @@ final class AccessRules {
 
         whole(Permission.REVOKE, "revoke");
 
-        // Whose requests one sees, and whose yes counts, is the business of the queue.
+        // ApprovalGate decides which requests a caller sees and whose approval counts.
         anybody("approvals");
         whole(Permission.APPROVE, "approve");
         for (String own : List.of("reject", "joinFourEyes")) {
@@ -238,7 +238,10 @@ final class AccessRules {
                 });
     }
 
-    /** Headers and frames are of use only with the client's keys, or with the sealed ones that {@link ScopedViews} keeps from most. */
+    /**
+     * Headers and frames are useless without the client's keys, or the sealed keys that {@link ScopedViews} hides from most
+     * roles.
+     */
     private void contents() {
         scoped(RESTORE, "sealedPiece", UUID.class, (r, id) -> r.forPiece(id).sealedPiece(id));
         scoped(
@@ -263,7 +266,7 @@ final class AccessRules {
         somewhere(RESTORE, "readDownload", (scope, call) -> call.on(scope.api()));
     }
 
-    /** A job is stopped by whoever could have started it. */
+    /** Cancels a job if the caller has the permission to start it. */
     private static JobView cancel(ClientScope any, UUID id) {
         JobView job = any.api().job(id);
         ClientScope scope = any.to(job.jobKind().writesBackup() ? BACK_UP : RESTORE);
@@ -271,7 +274,7 @@ final class AccessRules {
                 scope, scope.when(scope.has(job.client()), "job " + id).cancelJob(id));
     }
 
-    /** The question is narrowed, not the answer: each agent that is asked learns the pattern. */
+    /** Restricts the search rather than its results, because every queried agent learns the pattern. */
     private void files() {
         scoped(
                 RESTORE,
@@ -282,23 +285,24 @@ final class AccessRules {
                                 .find(s.within(r.rights().toString())));
     }
 
-    // ---------------------------------------------------------------- kinds of lines
-
-    /** For everybody who is let in: it tells of no client, or is about the caller himself. */
+    /** Allows the calls to any authenticated user. Only for calls that reveal no client, or concern only the caller. */
     private void anybody(String... names) {
         for (String name : names) {
             put(name, (scope, call) -> call.on(scope.api()));
         }
     }
 
-    /** For those who have a permission for everything. */
+    /** Allows the calls to users who have the permission for the whole cluster. */
     private void whole(Permission permission, String... names) {
         for (String name : names) {
             put(name, (scope, call) -> call.on(scope.to(permission).forAll()));
         }
     }
 
-    /** The same; and for who has it within a scope, {@code within} checks, makes the call, and narrows its answer. */
+    /**
+     * Allows the call to users with the cluster-wide permission. For users with a limited scope, {@code scopedRule} checks the
+     * call, makes it and filters the result.
+     */
     private <A> void scoped(
             Permission permission,
             String name,
@@ -317,7 +321,7 @@ final class AccessRules {
         scoped(permission, name, Void.class, (scope, _) -> within.apply(scope));
     }
 
-    /** For who has a permission somewhere, and {@code rule} is asked also where that is everywhere. */
+    /** Requires the permission in any scope, and applies {@code rule} even if the scope is the whole cluster. */
     private <A> void judged(
             Permission permission,
             String name,
@@ -353,7 +357,7 @@ final class AccessRules {
         }
     }
 
-    /** Makes a call as far as its rule allows. */
+    /** Makes the call if its rule allows it. */
     Object answer(Apis.Call call, ClientScope scope) {
         BiFunction<ClientScope, Apis.Call, Object> rule = rules.get(call.name());
         return rule == null

@@ -21,7 +21,7 @@ public interface ApprovalClusterAccess {
     /** Writes in order, bypassing the ack policy, since the pending request may be to change that policy. */
     Saved<?> write(List<StateCommand> commands);
 
-    /** That of a running node. */
+    /** Returns the implementation that a running node uses. */
     static ApprovalClusterAccess of(RaftClusterStateStore log, LeaderRouter router) {
         return new ApprovalClusterAccess() {
             @Override

@@ -74,7 +74,7 @@ public final class ApprovalGate implements ApprovalApi {
         this.clock = clock;
     }
 
-    /** The whole API, with its dangerous calls held up. */
+    /** Returns the full API, in which dangerous calls wait for approval. */
     public NodeApi api() {
         return Apis.of(
                 this,
@@ -84,7 +84,7 @@ public final class ApprovalGate implements ApprovalApi {
                                 : call.on(node)));
     }
 
-    /** The requests that wait, for status and alerts. */
+    /** Returns a health fact for each pending request, for status and alerts. */
     public static Stream<HealthChecks.Fact> facts(
             ClusterState state, RevocationLookup revocations, Instant now) {
         ApprovalQuorum tally = new ApprovalQuorum(state, revocations, now);
@@ -128,8 +128,6 @@ public final class ApprovalGate implements ApprovalApi {
     private static ApiException refused(String why, String next) {
         return new ApiException(ApiException.Kind.REFUSED, "Refused: " + why, next);
     }
-
-    // ---------------------------------------------------------------- asking
 
     private Object judge(Apis.Call call) {
         Set<Resource.Type> types =
@@ -288,8 +286,6 @@ public final class ApprovalGate implements ApprovalApi {
         }
     }
 
-    // ---------------------------------------------------------------- deciding
-
     @Override
     public Approvals approvals() {
         ApprovalQuorum tally = tally();
@@ -362,8 +358,8 @@ public final class ApprovalGate implements ApprovalApi {
         if (!tally.isEnough(signed) && !tally.isUnopposed(request, signer)) {
             return saved(signed, List.of(signed.write()));
         }
-        // Done first, and noted then: a leader that is lost in between leaves it waiting, and the
-        // record does it once.
+        // Execute first, then mark as done. If the leader fails in between, the request stays
+        // pending, and the cluster state applies a retry only once.
         tally.changeOfList(signed)
                 .ifPresentOrElse(change -> store.write(List.of(change)), () -> carryOut(signed));
         audit.note(
@@ -396,7 +392,7 @@ public final class ApprovalGate implements ApprovalApi {
         }
     }
 
-    /** In the name and with the rights of who asked, and never sent on. */
+    /** Executes the call under the requester's name and rights. It is never forwarded to another node. */
     private void carryOut(ApprovalRequest request) {
         Apis.Call call = call(request);
         if (ApprovalReason.of(call, store.state(), node)

@@ -23,10 +23,9 @@ import java.util.stream.Stream;
 
 /** Decides which signatures count, and whether they suffice, in one cluster state. Pure. */
 final class ApprovalQuorum {
-    /** After so long a request lapses. */
     static final Duration LIFE = Duration.ofDays(30);
 
-    /** The way out when keys are lost: after so long without a no, an administrator may put himself on the list. */
+    /** Recovery from lost keys: an administrator may approve their own request to join if nobody rejects it within this period. */
     static final Duration UNOPPOSED = Duration.ofDays(14);
 
     private static final String NAME = "people";
@@ -56,7 +55,7 @@ final class ApprovalQuorum {
                 .toList();
     }
 
-    /** What a request about the list itself writes; empty for any other. */
+    /** Returns the command that updates the approver list, or empty if the request is not about that list. */
     Optional<StateCommand> changeOfList(ApprovalRequest request) {
         UUID id =
                 list().map(Resource::id)
@@ -95,7 +94,7 @@ final class ApprovalQuorum {
                 StateCommand.ANY_VERSION);
     }
 
-    /** Those that wait first, and the newest first. */
+    /** Returns all requests: pending ones first, then newest first. */
     List<ApprovalRequest> requests() {
         return record.resources(Resource.Type.APPROVAL).stream()
                 .map(ApprovalRequest::of)
@@ -141,7 +140,7 @@ final class ApprovalQuorum {
                 && now.isAfter(request.asked().plus(UNOPPOSED));
     }
 
-    /** Why somebody's yes would add nothing; empty when it would. */
+    /** Returns why the signer's approval would not count, or empty if it would. */
     Optional<String> hindrance(ApprovalRequest request, Approver signer) {
         if (isUnopposed(request, signer)) {
             return Optional.empty();

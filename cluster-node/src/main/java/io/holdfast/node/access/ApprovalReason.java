@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reason why a call needs a second person's approval.
  *
- * @param what the action, phrased to follow "asks to"
- * @param harm a sentence each
- * @param details all that would change
- * @param reason in the words of who asks
+ * @param action phrased to follow "asks to"
+ * @param harm the harmful consequences, one sentence each
+ * @param details everything that would change
+ * @param reason the requester's justification
  */
 record ApprovalReason(String what, List<String> harm, List<String> details, String reason) {
     private static final int MOST_SAID = 300;
@@ -71,9 +71,9 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
     }
 
     /**
-     * Empty for a call that is harmless as the cluster state stands.
+     * Returns why the call needs approval, or empty if it is harmless in the given state.
      *
-     * @param node asked whose pieces are to expire
+     * @param node used to look up the backups that would expire
      */
     static Optional<ApprovalReason> of(Apis.Call call, ClusterState state, NodeApi node) {
         return switch (call.argument()) {
@@ -232,7 +232,7 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
                 "");
     }
 
-    /** Whether this does nothing that was not shown with another. */
+    /** Whether all harm and details of this reason were also part of {@code shown}. */
     boolean isWithin(ApprovalReason shown) {
         return Set.copyOf(shown.harm).containsAll(harm)
                 && Set.copyOf(shown.details).containsAll(details);

@@ -59,7 +59,7 @@ record ApprovalRequest(
                 info.string("outcome"));
     }
 
-    /** Refused by the cluster state when somebody else has written it since it was read. */
+    /** Returns the command that stores this request. The command fails if the request was modified since it was read. */
     StateCommand.PutResource write() {
         Map<String, String> info = new HashMap<>();
         info.put("call", call);
@@ -104,7 +104,7 @@ record ApprovalRequest(
                 outcome);
     }
 
-    /** Without what is large. */
+    /** Returns a copy in a final state, without the argument and details, which may be large. */
     ApprovalRequest ended(State how, String words) {
         return new ApprovalRequest(
                 id,

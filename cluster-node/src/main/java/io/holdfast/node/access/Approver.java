@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 /**
  * A signer of an approval request. Identified by key, since the passphrase can issue a certificate for any name.
  *
- * @param key the public one, in base64
- * @param since when the certificate begins: what revocations go by
+ * @param key the public key, in base64
+ * @param since the start of the certificate's validity, which is compared with revocation times
  */
 record Approver(String name, String key, Instant since) {
     /** @throws ApiException when the request is not signed */
@@ -47,12 +47,11 @@ record Approver(String name, String key, Instant since) {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** Whether both may be one person. */
     boolean resembles(Approver other) {
         return name.equals(other.name) || key.equals(other.key);
     }
 
-    /** An API token is a program's, or its maker's second hand. */
+    /** Whether this is an API token. A token cannot approve, since that would give its creator a second vote. */
     boolean isToken() {
         return name.startsWith("token.");
     }

@@ -35,7 +35,7 @@ final class ClientScope {
         this.api = api;
     }
 
-    /** The node behind the gate. */
+    /** Returns the underlying API, which checks no permissions. */
     NodeApi api() {
         return api;
     }
@@ -56,7 +56,7 @@ final class ClientScope {
         return caller.rights();
     }
 
-    /** The same caller's reach with another permission. */
+    /** Returns the same caller's scope for another permission. */
     ClientScope to(Permission other) {
         return new ClientScope(caller, other, state, api, now);
     }
@@ -65,12 +65,12 @@ final class ClientScope {
         return rights().may(permission);
     }
 
-    /** Whether a client is within it. One that is gone belongs to no scope. */
+    /** Whether the client is in scope. A deleted client is in no limited scope. */
     boolean has(@Nullable UUID client) {
         return isAll() || (client != null && has(state.resource(client)));
     }
 
-    /** The same by name or id, read as {@link StateQueries#client(String)} does. */
+    /** Whether the client is in scope, given its name or id as for {@link StateQueries#client(String)}. */
     boolean has(@Nullable String client) {
         return isAll()
                 || (client != null
@@ -89,7 +89,6 @@ final class ClientScope {
         return client.type() == Resource.Type.CLIENT && rights().may(permission, client);
     }
 
-    /** The clients within it. */
     List<Resource> clients() {
         return state.resources(Resource.Type.CLIENT).stream()
                 .map(VersionedResource::resource)
@@ -97,33 +96,33 @@ final class ClientScope {
                 .toList();
     }
 
-    /** Those things whose client is within it. */
+    /** Returns the items whose client is in scope. */
     <T> List<T> only(List<T> things, Function<T, @Nullable UUID> client) {
         return things.stream().filter(t -> has(client.apply(t))).toList();
     }
 
-    /** The node behind the gate, when a client is within it. The refusal does not tell whether there is such a client. */
+    /** Returns the API if the client is in scope. The refusal does not reveal whether the client exists. */
     NodeApi forClient(@Nullable String client) {
         return when(has(client), client == null ? "all clients" : "client " + client);
     }
 
-    /** The same for the client of a data piece. Asks the catalogs. */
+    /** Returns the API if the backup's client is in scope. Queries the catalogs. */
     NodeApi forPiece(UUID piece) {
         return when(isAll() || has(api.piece(piece).client()), "backup " + piece);
     }
 
-    /** The same for a data piece and for the client that is to read it, where one is named. */
+    /** Returns the API if both the backup's client and the reading client, if given, are in scope. */
     NodeApi forPiece(UUID piece, @Nullable String reader) {
         NodeApi node = forPiece(piece);
         return reader == null ? node : forClient(reader);
     }
 
-    /** The same where it is all. */
+    /** Returns the API if the scope is the whole cluster. */
     NodeApi forAll() {
         return when(isAll(), "the whole cluster");
     }
 
-    /** The same where something is allowed. */
+    /** Returns the API if {@code allowed}, and otherwise throws a refusal that names {@code target}. */
     NodeApi when(boolean allowed, String what) {
         if (!allowed) {
             throw refusal(
@@ -132,7 +131,7 @@ final class ClientScope {
         return api;
     }
 
-    /** @param deed the action, phrased to follow "may not" */
+    /** @param action phrased to follow "may not" */
     ApiException refusal(String deed) {
         String roles =
                 Arrays.stream(Rights.Role.values())

@@ -41,10 +41,10 @@ import org.jspecify.annotations.Nullable;
  * like nonexistent ones. One instance per call.
  */
 final class OwnerAccessRules {
-    /** Of one client within 24 hours. Where a policy counts backups, each new one ends an old one. */
+    /** Per client in 24 hours. Under a policy that keeps a fixed number of backups, each new backup expires an old one. */
     static final int BACKUPS_A_DAY = 3;
 
-    /** The same of all jobs, however they end: the cluster state keeps only so many. */
+    /** Per client in 24 hours, whatever the outcome, because the cluster state keeps a limited number of jobs. */
     static final int JOBS_A_DAY = 60;
 
     private static final int MOST_PIECES = 500;
@@ -62,10 +62,10 @@ final class OwnerAccessRules {
         this.now = now;
     }
 
-    /** Makes a call as far as an owner may. */
+    /** Makes the call if a data owner is allowed to. */
     Object answer(Apis.Call call) {
         return switch (call.name()) {
-            // They tell of no client, or are made of the caller's own alone.
+            // These calls reveal no client, or only the caller's own.
             case "standing",
                     "systems",
                     "changeOwnAccount",
@@ -150,7 +150,10 @@ final class OwnerAccessRules {
         return own("backup", () -> node.piece(id), PieceView::client);
     }
 
-    /** A restore tells of two clients: its log names the files of the one, and it may be of the time before a hand-over. */
+    /**
+     * Returns a job of the caller's. For a restore the caller must also own the source client: the log names its files, and
+     * ownership may have changed since.
+     */
     private JobView job(UUID id) {
         JobView job = own("job", () -> node.job(id), JobView::client);
         if (job.jobKind() == JobKind.RESTORE
@@ -202,7 +205,7 @@ final class OwnerAccessRules {
                 filter.until());
     }
 
-    /** An owner learns that the list may lack something, and nothing of the cluster's machines. */
+    /** Tells an owner that the list may be incomplete without naming the cluster's machines. */
     private CatalogApi.PieceList listPieces(Requests.PieceFilter filter) {
         CatalogApi.PieceList list = node.listPieces(own(filter));
         return new CatalogApi.PieceList(
@@ -247,8 +250,8 @@ final class OwnerAccessRules {
     }
 
     /**
-     * Agents write as root, so the folder is never the owner's choice: it is where the files were, or a new one in the test folder.
-     * Another system must have the same owner, and not only the same person: other people have access to it.
+     * Agents write as root, so an owner can restore only to the original location or to a new folder in the test folder. A
+     * different target client must have the same owner, not just the same user, because other people have access to it.
      */
     private JobView restore(Requests.Restore asked) {
         PieceView piece = piece(asked.piece());
@@ -292,7 +295,7 @@ final class OwnerAccessRules {
         return node.startRestore(restore);
     }
 
-    /** The id of a job for which the client has room. */
+    /** Checks the client's job limits and returns the id for a new job. */
     private UUID newJob(Resource client, String kind, @Nullable UUID chosen) {
         require(chosen == null, "choose the id of a job");
         UUID id =

@@ -19,13 +19,16 @@ import org.jspecify.annotations.Nullable;
  * those of administrators and schedules, are always accepted.
  */
 final class RecordGrowthLimit {
-    /** Of all resources but those of data owners and users, which have bounds of their own, by {@link #weight}: some 12,000 clients. */
+    /**
+     * Limit on the total {@link #estimateBytes} of resources; about 12,000 clients. Resources of data owners and users have
+     * their own limits.
+     */
     static final long RESOURCES = 32 << 20;
 
-    /** Of the identifiers of all jobs, in characters: thrice what the usual ones take. */
+    /** Limit on the total length of all jobs' identifiers: three times what typical jobs need. */
     static final long JOBS = 16 << 20;
 
-    /** Jobs that name no more than this cannot fill the cluster state, which forgets the oldest. */
+    /** Jobs whose paths are no longer than this cannot fill the cluster state, which evicts the oldest jobs. */
     private static final int USUAL_CHARS = 500;
 
     private static final Set<Resource.Type> APART =
@@ -64,7 +67,7 @@ final class RecordGrowthLimit {
         }
     }
 
-    /** Backups leave half of the places to restores. */
+    /** Backups may use only half of the job slots, leaving the rest for restores. */
     static void require(ClusterState state, Requests.Backup backup) {
         requireJob(
                 state, backup.operation(), ClusterState.MAX_JOBS / 2, Stream.of(backup.source()));
@@ -86,7 +89,7 @@ final class RecordGrowthLimit {
             int mostOpen,
             Stream<@Nullable String> named) {
         if (Optional.ofNullable(operation).or(Caller::operation).flatMap(state::job).isPresent()) {
-            return; // asked for again, it gets the answer of the first time
+            return; // a retry gets the result of the first request
         }
         if (state.openJobs().size() >= mostOpen) {
             throw full(
@@ -107,7 +110,7 @@ final class RecordGrowthLimit {
         }
     }
 
-    /** About its bytes in memory. */
+    /** Estimates the resource's size in memory. */
     private static long weight(Resource resource) {
         return 500L
                 + resource.domain().length()

@@ -51,7 +51,7 @@ final class ResourceEditDeriver {
         return state.resource(id).map(VersionedResource::resource);
     }
 
-    /** The types of all that is written or removed. */
+    /** Returns the types of all resources that are written or deleted. */
     static Set<Resource.Type> types(Requests.Changes changes, ClusterState state) {
         return Stream.concat(
                         changes.put().stream().map(view -> ResourceView.typeOf(view.type())),
@@ -61,7 +61,10 @@ final class ResourceEditDeriver {
                 .collect(Collectors.toSet());
     }
 
-    /** A line for each field that would be another, so that nothing can be slipped past who approves. Free fields may hold keys: they are only named. */
+    /**
+     * Returns one line per changed field, so that nothing is hidden from the approver. Optional fields may hold keys, so their
+     * values are omitted.
+     */
     static List<String> lines(Requests.Changes changes, ClusterState state) {
         List<String> lines = new ArrayList<>();
         for (ResourceView view : changes.put()) {

@@ -43,7 +43,7 @@ final class ResourceWriteRules {
     private final ClusterState state;
     private final Map<String, Resource> added = new HashMap<>();
 
-    /** Whoever has one of these addresses decides what stands for it at DR. */
+    /** Addresses used outside the caller's scope. A client given one of them would control its mapping at DR. */
     private final Set<Endpoint> foreign = new HashSet<>();
 
     private ResourceWriteRules(ClientScope scope) {
@@ -58,7 +58,7 @@ final class ResourceWriteRules {
                 .forEach(c -> foreign.add(c.view().address()));
     }
 
-    /** The node behind the gate, when the caller may make all of these changes. */
+    /** Returns the underlying API if the caller may make all of the changes. */
     static NodeApi allowed(ClientScope scope, Requests.Changes changes) {
         if (Stream.of(Permission.CLIENTS, Permission.PLAN, Permission.MOVE)
                 .noneMatch(scope.rights()::maySomewhere)) {
@@ -120,7 +120,7 @@ final class ResourceWriteRules {
         }
     }
 
-    /** Whether it invites the agent of a client within reach, or of one that is gone. */
+    /** Whether the invitation is for the agent of a client that is in scope or was deleted. */
     static boolean isOwnInvitation(ClientScope clients, Resource invitation) {
         String subject = Invitation.of(invitation).subject();
         return clients.rights().maySomewhere(Permission.CLIENTS)
@@ -147,7 +147,7 @@ final class ResourceWriteRules {
         requireBegun(invitation.since());
     }
 
-    /** What begins later would outlive a revocation. */
+    /** A credential with a future start date would survive a revocation. */
     private void requireBegun(Instant since) {
         requireNot(
                 since.isAfter(clients.now().plus(CertificateAuthority.EARLY)),

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Filters results for non-administrators: their own clients, no unneeded sealed keys, file names only where they may restore. */
 final class ScopedViews {
-    /** Begins the fields of a domain key that the passphrase opens. */
+    /** Prefix of the domain key fields that the passphrase decrypts. */
     static final String SLOT = "slot.";
 
     private static final String CLIENT = "client ";
@@ -60,7 +60,7 @@ final class ScopedViews {
             case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT, LINK -> whole;
             case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
                     whole.filter(_ -> scope.isAll());
-            // Who changes a client writes its secrets back as they were.
+            // A user who may edit a client must be able to write its secrets back unchanged.
             case CLIENT ->
                     whole.filter(_ -> scope.has(resource))
                             .map(v ->
@@ -72,7 +72,7 @@ final class ScopedViews {
                                                             .keySet()));
             case ALERT ->
                     whole.filter(_ -> scope.isAll()).map(v -> blank(v, v.optional().keySet()));
-            // Whoever has these slots can guess at the passphrase, and nobody sees it.
+            // The slots allow offline guessing of the passphrase.
             case DOMAIN_KEY -> whole.map(v -> rights.may(Permission.MOVE) ? v : withoutSlots(v));
             case INVITATION ->
                     whole.filter(_ ->
@@ -83,7 +83,7 @@ final class ScopedViews {
         };
     }
 
-    /** That there are such fields stays true. */
+    /** Blanks the fields' values but keeps their names. */
     private static ResourceView blank(ResourceView view, Set<String> fields) {
         Map<String, String> free = new HashMap<>(view.optional());
         fields.forEach(field -> free.put(field, ""));
@@ -124,8 +124,6 @@ final class ScopedViews {
                                 () -> with(view, Map.of("info", Map.of(), "optional", Map.of())));
     }
 
-    // ---------------------------------------------------------------- within a scope
-
     static StatusView status(ClientScope scope) {
         StatusView all = scope.api().status();
         return with(
@@ -149,7 +147,7 @@ final class ScopedViews {
                         List.of("You are shown the clients of a " + scope.rights().title() + ".")));
     }
 
-    /** What is wrong with the cluster concerns everybody; where its words may name other clients, they are left away. */
+    /** Filters one health finding. Everyone sees cluster problems, but text that may name other clients is removed. */
     private static Optional<Need> need(ClientScope scope, Need need) {
         Optional<String> client = client(need.subject());
         if (client.isPresent()) {
@@ -179,7 +177,7 @@ final class ScopedViews {
                 .findFirst();
     }
 
-    /** Asks the catalogs once for each client of the scope. */
+    /** Queries the catalogs once per client in scope. */
     static List<PieceView> pieces(ClientScope scope, Requests.PieceFilter filter) {
         if (filter.client() != null) {
             return scope.forClient(filter.client()).pieces(filter);
@@ -223,7 +221,7 @@ final class ScopedViews {
                 all.pieces().stream().filter(p -> scope.has(p.clientName())).toList());
     }
 
-    /** Whether a hold, or a data piece that is to end, is of a client within reach. */
+    /** Whether the hold or pending expiry belongs to a client in scope. */
     static boolean isOwn(ClientScope scope, UUID id) {
         return scope.state()
                 .ending(id)
@@ -245,9 +243,7 @@ final class ScopedViews {
                 .isPresent();
     }
 
-    // ---------------------------------------------------------------- jobs
-
-    /** Asks for ever more, until enough of them are the caller's, or the cluster state has no more. */
+    /** Raises the query limit until enough of the jobs are in scope, or there are no more. */
     static List<JobView> jobs(ClientScope scope, Requests.JobFilter filter) {
         NodeApi api = filter.client() == null ? scope.api() : scope.forClient(filter.client());
         int wanted = Math.max(1, filter.limit());
@@ -260,7 +256,10 @@ final class ScopedViews {
         }
     }
 
-    /** Also of a job that was just asked for: an operation id that is taken answers with whoever's job has it. */
+    /**
+     * Checks and redacts a job. Also needed for a job just started: reusing an operation id returns the existing job, whoever
+     * owns it.
+     */
     static JobView job(ClientScope scope, JobView job) {
         ClientScope sees = scope.to(Permission.VIEW);
         if (!sees.has(job.client())) {
@@ -313,13 +312,13 @@ final class ScopedViews {
                 : with(row, Map.of("message", withheld(row.message())));
     }
 
-    /** What a restore says names its files. */
+    /** Hides a restore's message, which may contain file names. */
     private static String withheld(String message) {
         return message.isEmpty() ? "" : "Viewing its message requires restore permission";
     }
 
-    /** A copy of a record with other values in some fields; views have dozens. */
-    @SuppressWarnings("unchecked") // made by the constructor of its own class
+    /** Returns a copy of a record with the named components replaced. */
+    @SuppressWarnings("unchecked") // created by the constructor of R's own class
     private static <R extends Record> R with(R record, Map<String, Object> changed) {
         RecordComponent[] fields = record.getClass().getRecordComponents();
         Map<String, Object> left = new HashMap<>(changed);

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 final class AuditArchive {
     private static final int MOST_BYTES = AuditEntry.PART * NotedDeed.MOST_CHARS;
 
-    /** Ends the name of a file aside whose entries have yet to be carried into the chain. */
+    /** Suffix of a set-aside file whose entries have not yet been added to the chain. */
     private static final String TO_CARRY = ".to-carry";
 
     private final Path folder;
@@ -43,7 +43,7 @@ final class AuditArchive {
                 String.format(Locale.ROOT, "%012d.jsonl", part * AuditEntry.PART + 1));
     }
 
-    /** The finished lines within so many bytes of a file; none when it is not there. */
+    /** Returns the complete lines in the first {@code maxBytes} of a file, or none if the file is missing. */
     static List<String> lines(Path file, int mostBytes) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             List<String> lines =
@@ -56,12 +56,11 @@ final class AuditArchive {
         }
     }
 
-    /** What the file of a part says. */
     List<String> read(long part) throws IOException {
         return lines(file(part), MOST_BYTES);
     }
 
-    /** Whether the file of a part ends with this hash: a quick look, and no proof. */
+    /** Whether the part's file ends with this hash. A cheap check that does not verify the contents. */
     boolean endsWith(long part, String hash) throws IOException {
         byte[] end = bytes(List.of(AuditEntry.end(hash)));
         try (InputStream in = Files.newInputStream(file(part))) {
@@ -73,10 +72,10 @@ final class AuditArchive {
     }
 
     /**
-     * Makes the file of a part say what the cluster state proves, durably. Where it goes on beyond the newest part's lines, it
-     * stays: a record that is read from disk, or catches up, knows less for a while.
+     * Durably writes a part's verified lines. Extra lines at the end of the newest part are kept, because the cluster state
+     * lags while it is loaded or catches up.
      *
-     * @return whether it was damaged: it had lines that no failover explains
+     * @return whether the file was damaged, meaning it had lines that no failover explains
      */
     boolean write(long part, List<String> proved, ClusterState state) throws IOException {
         List<String> found = read(part);
@@ -112,7 +111,7 @@ final class AuditArchive {
         return damaged;
     }
 
-    /** Whether these are sound entries of another epoch, in a cluster whose history has branched. */
+    /** Whether the lines are valid entries of an epoch that a failover has branched off from. */
     private static boolean isLeftBehind(List<String> lines, ClusterState state) {
         List<AuditEntry> entries =
                 lines.stream().flatMap(l -> AuditEntry.read(l).stream()).toList();
@@ -129,7 +128,7 @@ final class AuditArchive {
                         .allMatch(e -> forked.contains(e.epoch()) || !known.contains(e.epoch()));
     }
 
-    /** The last one first, so that the rest is found again after a crash. */
+    /** Sets aside all later parts, last first, so that the remaining ones are still found after a crash. */
     private void setAsideAfter(long part) throws IOException {
         long last = part;
         while (Files.exists(file(last + 1))) {
@@ -151,7 +150,7 @@ final class AuditArchive {
                 bytes);
     }
 
-    /** The oldest events that a failover left behind and that the chain still lacks; none when all have entered. */
+    /** Returns the oldest events that a failover left behind and that the chain still lacks. */
     List<NotedDeed> toCarry(AuditChain chain, int most) throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(folder.resolve("aside"))) {

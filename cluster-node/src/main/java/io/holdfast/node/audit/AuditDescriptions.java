@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * within backups are secret. Pure.
  */
 final class AuditDescriptions {
-    /** Where a method's name does not say it. */
+    /** Audit actions that cannot be derived from the method name. */
     private static final Map<String, String> ACTIONS =
             Map.ofEntries(
                     Map.entry("failover", "fail over"),
@@ -74,7 +74,7 @@ final class AuditDescriptions {
                     Map.entry("revoke", "revoke certificates"),
                     Map.entry("change", "change resources"));
 
-    /** The first of these fields that a request has is its subject. */
+    /** The first of these fields present in a request becomes the event's subject. */
     private static final List<String> SUBJECTS =
             List.of(
                     "name",
@@ -91,7 +91,7 @@ final class AuditDescriptions {
                     "piece",
                     "id");
 
-    /** These are told beside it. */
+    /** Request fields that are safe to log as details. */
     private static final Set<String> DETAILS =
             Set.of(
                     "reason",
@@ -115,7 +115,7 @@ final class AuditDescriptions {
 
     private AuditDescriptions() {}
 
-    /** What a call asks for, as if it were done: one event, or one for each resource. */
+    /** Describes a request as if it had succeeded: one event, or one per resource. */
     static List<Deed> asked(
             String who, String method, @Nullable Object request, ClusterState before) {
         return switch (request) {
@@ -131,12 +131,12 @@ final class AuditDescriptions {
         };
     }
 
-    /** A call of which nothing but its name is told. */
+    /** Describes a call by its name only. */
     static Deed bare(String who, String method) {
         return new Deed(who, ACTIONS.getOrDefault(method, words(method)), "", Deed.Result.DONE, "");
     }
 
-    /** All that a call asks for, in one event. */
+    /** Combines the events of one call into a single event. */
     static Deed together(List<Deed> asked) {
         return asked.size() == 1
                 ? asked.getFirst()
@@ -151,7 +151,7 @@ final class AuditDescriptions {
                                 .collect(Collectors.joining(", ")));
     }
 
-    /** With what the answer adds. */
+    /** Adds the response's details to the event. */
     static Deed answered(Deed asked, @Nullable Object answer) {
         return switch (answer) {
             case Saved<?> saved -> answered(asked, saved.result());
@@ -208,7 +208,7 @@ final class AuditDescriptions {
         };
     }
 
-    /** All that is evidence: the cluster state keeps only the newest verdicts. */
+    /** Logs all the evidence, because the cluster state keeps only the newest verdicts. */
     private static Deed judged(Deed asked, OwnerApi.Verdict verdict) {
         OwnerApi.Judgement said = verdict.judgement();
         OwnerApi.RestoreTest test = said.test();
@@ -237,7 +237,7 @@ final class AuditDescriptions {
                         "comment: " + said.comment()));
     }
 
-    /** With why it was not done, or may not have been. */
+    /** Adds why the call failed, or why its outcome is unknown. */
     static Deed thrown(Deed asked, RuntimeException thrown) {
         return switch (thrown) {
             case ApiException e ->
@@ -269,7 +269,7 @@ final class AuditDescriptions {
                 };
     }
 
-    /** A refusal may quote what it refuses, and that may be a key. */
+    /** Removes quoted input from an error message, since it may be a key. */
     private static String harmless(String message) {
         return KEY_LIKE.matcher(message.replaceAll("(?s): '.{0,201}' at position \\d+", ""))
                 .replaceAll("...");
@@ -319,7 +319,7 @@ final class AuditDescriptions {
                         : LogSanitizer.of(String.valueOf(value).replace("\n", ", "), MOST_VALUE);
     }
 
-    /** Those that are set. */
+    /** Returns the request's non-empty fields by name. */
     private static Map<String, Object> fields(@Nullable Object request) {
         Map<String, Object> fields = new LinkedHashMap<>();
         if (request instanceof Record) {
@@ -334,7 +334,7 @@ final class AuditDescriptions {
                 }
             }
         } else if (request != null) {
-            fields.put("id", request); // it stands in the path
+            fields.put("id", request); // a path parameter
         }
         return fields;
     }
@@ -381,7 +381,7 @@ final class AuditDescriptions {
                 detail.toString());
     }
 
-    /** What people write into a resource, without their free notes. */
+    /** Returns the user-editable fields, except free-text notes. */
     private static Map<String, String> told(Resource resource) {
         Optional<EditableResourceType> kind = EditableResourceType.of(resource.type());
         Map<String, String> told =
@@ -392,7 +392,7 @@ final class AuditDescriptions {
         return told;
     }
 
-    /** What programs write into it, such as keys. */
+    /** Returns the program-written fields, such as keys, whose values must not be logged. */
     private static Map<String, String> untold(Resource resource) {
         Map<String, String> untold = new TreeMap<>(resource.optional());
         if (EditableResourceType.of(resource.type()).isEmpty()) {

@@ -19,16 +19,19 @@ import java.util.function.Supplier;
  * node does so only if it gets no response. So each call is logged once, and forwarding cannot hide it. Thread-safe.
  */
 public final class AuditInterceptor {
-    /** They have a body, and change nothing that counts: a package does only when a statement names it, and an import is noted when it starts. */
+    /**
+     * Non-GET calls that are treated as reads: a package takes effect only when a statement names it, and an import is audited
+     * at its start.
+     */
     private static final Set<String> READS = Set.of("forecast", "uploadPackage", "reportImport");
 
-    /** Reads of which a refusal for lack of rights is noted. */
+    /** Reads that are audited when refused for lack of permission. */
     private static final Set<String> GUARDED = Set.of("ls", "changes", "frames", "auditPart");
 
     /** The read that gives a backup's key to whoever has the passphrase. It is audited like a restore. */
     private static final String OPENS = "sealedPiece";
 
-    /** Every node does its share of these; the one that was asked notes them. */
+    /** Calls that fan out to every node. Only the node that received the original call audits them. */
     private static final Set<String> AT_EVERY_NODE = Set.of("testAlert", "renewCertificates");
 
     private static final int MOST_POLLED = 100;
@@ -37,7 +40,7 @@ public final class AuditInterceptor {
     private final AuditSpool spool;
     private final Supplier<ClusterState> record;
 
-    /** A verification is asked for repeatedly, to learn how far it is. */
+    /** Verifications that are already audited. Callers repeat the request to poll for progress. */
     private final Set<List<Object>> polled = ConcurrentHashMap.newKeySet();
 
     private AuditInterceptor(NodeApi inner, AuditSpool spool, Supplier<ClusterState> record) {
@@ -46,7 +49,7 @@ public final class AuditInterceptor {
         this.record = record;
     }
 
-    /** The same node, whose calls are noted. */
+    /** Wraps the API so that its calls are audited. */
     public static NodeApi around(NodeApi node, AuditSpool spool, Supplier<ClusterState> record) {
         return Apis.answering(new AuditInterceptor(node, spool, record)::answer);
     }
@@ -122,7 +125,7 @@ public final class AuditInterceptor {
         try {
             return AuditDescriptions.asked(caller.id(), call.name(), call.argument(), record.get());
         } catch (RuntimeException e) {
-            // To refuse what is malformed is the business of whoever serves the call.
+            // Rejecting a malformed request is left to the service that handles it.
             return List.of(AuditDescriptions.bare(caller.id(), call.name()));
         }
     }

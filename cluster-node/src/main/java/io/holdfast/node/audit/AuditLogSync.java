@@ -34,7 +34,7 @@ public final class AuditLogSync implements AutoCloseable {
     private static final Duration CALM = Duration.ofSeconds(30);
     private static final Duration RETRY = Duration.ofSeconds(3);
 
-    /** A part that nobody had is asked for again after this time, or when other nodes are there. */
+    /** Delay before requesting a part that no peer had, unless the set of reachable peers changes. */
     private static final Duration ASK_AGAIN = Duration.ofMinutes(10);
 
     private static final int PARTS_A_ROUND = 4;
@@ -44,7 +44,7 @@ public final class AuditLogSync implements AutoCloseable {
     private final AuditArchive archive;
     private final InstantSource clock;
 
-    /** Parts whose files are not what the cluster state proves, each with the time from which to ask for it. */
+    /** Parts whose files fail verification, each with the earliest time to fetch it. */
     private final Map<Long, Instant> wanted = new java.util.concurrent.ConcurrentSkipListMap<>();
 
     private final Object entering = new Object();
@@ -56,7 +56,11 @@ public final class AuditLogSync implements AutoCloseable {
     private volatile String holdUp = "";
     private @Nullable Thread thread;
 
-    /** For the archive in this folder; nothing is done before {@link #start}. */
+    /**
+     * Does nothing until {@link #start}.
+     *
+     * @param folder holds the archive
+     */
     public AuditLogSync(Path folder, AuditSpool spool, AuditPeers peers, InstantSource clock) {
         this.archive = new AuditArchive(folder);
         this.spool = spool;
@@ -64,12 +68,11 @@ public final class AuditLogSync implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** What this node answers of the audit log. */
     public AuditApi api() {
         return new AuditService(this, archive, spool, peers);
     }
 
-    /** Makes rounds, on a thread of its own. */
+    /** Starts the background thread that runs the sync rounds. */
     public void start(IdleBackoff backoff) {
         thread =
                 Thread.ofVirtual()
@@ -86,7 +89,11 @@ public final class AuditLogSync implements AutoCloseable {
                         });
     }
 
-    /** Does some of what there is to do. @return false when something has failed */
+    /**
+     * Runs one bounded round of work.
+     *
+     * @return false if a step failed
+     */
     boolean round() {
         try {
             if (peers.state().isSeeded()) {
@@ -96,7 +103,7 @@ public final class AuditLogSync implements AutoCloseable {
                     fetch();
                     diskProblem = "";
                 } catch (IOException e) {
-                    failed(e); // all the more reason to hand in what waits
+                    failed(e); // submitting the spooled entries matters even more now
                 }
                 spool.forget(chain);
                 handIn(chain);
@@ -118,7 +125,7 @@ public final class AuditLogSync implements AutoCloseable {
         diskProblem = e.toString();
     }
 
-    /** Why this node cannot keep the audit log, while it is so. */
+    /** Returns a health fact while this node cannot write the audit log. */
     public Stream<HealthChecks.Fact> facts() {
         return problem().stream().map(why -> new HealthChecks.Fact.AuditNotKept(peers.self(), why));
     }
@@ -127,12 +134,16 @@ public final class AuditLogSync implements AutoCloseable {
         return Stream.of(diskProblem, spool.problem()).filter(p -> !p.isEmpty()).findFirst();
     }
 
-    /** Why the leader has not taken what waits; empty when it has, or there is none. */
+    /** Returns why the leader has not accepted the pending entries; empty if it has, or if there is no leader. */
     String holdUp() {
         return holdUp;
     }
 
-    /** Brings the archive up with the cluster state, as far as that has the entries. @return the chain that it has followed */
+    /**
+     * Writes the entries that the cluster state holds to the archive.
+     *
+     * @return the chain that was archived
+     */
     synchronized AuditChain file() throws IOException {
         ClusterState state = peers.state();
         AuditChain chain = state.auditChain();
@@ -170,12 +181,15 @@ public final class AuditLogSync implements AutoCloseable {
         wanted.remove(part);
     }
 
-    /** Has the file of a part put right by the next rounds. */
+    /** Schedules the repair of a part's file for the next rounds. */
     void mend(long part) {
         wanted.put(part, Instant.EPOCH);
     }
 
-    /** The same, but no sooner than it was meant to be: two nodes that lack a part must not keep each other asking. */
+    /**
+     * Like {@link #repairSoon}, but keeps an existing delay, so that two nodes lacking a part do not query each other in a
+     * loop.
+     */
     void suspect(long part) {
         wanted.putIfAbsent(part, Instant.EPOCH);
     }
@@ -218,7 +232,11 @@ public final class AuditLogSync implements AutoCloseable {
         }
     }
 
-    /** Files the lines if the cluster state proves them. @return whether the part is wanted no more */
+    /**
+     * Archives the lines if they match the cluster state's hashes.
+     *
+     * @return whether the part no longer needs repair
+     */
     private synchronized boolean take(long part, List<String> lines) throws IOException {
         ClusterState state = peers.state();
         if (part > state.auditChain().newestPart()) {

@@ -8,22 +8,21 @@ import java.util.Optional;
 
 /** The rest of the cluster, as one node's audit log needs it. */
 public interface AuditPeers {
-    /** This node's id. */
     String self();
 
     /** The locally applied cluster state. */
     ClusterState state();
 
-    /** The node that takes writes now, which may be this one. */
+    /** Returns the id of the node that currently accepts writes, which may be this one. */
     Optional<String> leader();
 
-    /** Writes into the cluster state, which this node leads. Throws an {@code ApiException} otherwise. */
+    /** Writes to the cluster state. Throws an {@code ApiException} unless this node is the leader. */
     void submit(StateCommand.DeedsNoted command);
 
-    /** The other nodes, but for those of a site that is abandoned. */
+    /** Returns the ids of the other nodes, except those of an abandoned site. */
     List<String> others();
 
-    /** Whether another node has answered lately. */
+    /** Whether the node has responded recently. */
     boolean isThere(String node);
 
     /** A client for another node, with this node's identity. */

@@ -30,7 +30,7 @@ final class AuditService implements AuditApi {
     private final AuditSpool spool;
     private final AuditPeers peers;
 
-    /** One reading of the whole archive at a time. */
+    /** Allows only one full scan of the archive at a time. */
     private final Object reading = new Object();
 
     AuditService(AuditLogSync sync, AuditArchive archive, AuditSpool spool, AuditPeers peers) {
@@ -44,7 +44,7 @@ final class AuditService implements AuditApi {
     public AuditPage audit(AuditFilter filter) {
         Predicate<AuditView> fits = fits(filter);
         List<NotedDeed> spooled =
-                spool.all(); // first: what enters meanwhile is then in one of the two
+                spool.all(); // read first, so an event appended meanwhile is in the spool or the chain
         AuditChain chain = peers.state().auditChain();
         int limit = Math.clamp(filter.limit(), 1, AuditFilter.MOST);
         long next =
@@ -68,7 +68,7 @@ final class AuditService implements AuditApi {
                             && Moment.isToCome(
                                     filter.since(),
                                     ChronoUnit.MICROS.between(Instant.EPOCH, entry.entered()))) {
-                        next = 1; // nothing enters before it is done
+                        next = 1; // earlier entries are older still: events are appended after they occur
                     }
                 }
             } catch (ApiException e) {
@@ -212,7 +212,7 @@ final class AuditService implements AuditApi {
         return new AuditProof(peers.self(), true, chain.size(), chain.head(), problems);
     }
 
-    /** What another node finds, and whether its record has the same chain as this one's. */
+    /** Has another node verify its copy, and compares its chain with this node's. */
     private AuditProof of(String node) {
         String why = "it does not answer";
         try {

@@ -28,7 +28,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
     /** The maximum number of pending events, of which refusals take at most half. The excess is only counted. */
     static final int MOST = 50_000;
 
-    /** How long a request waits for the disk at most. */
+    /** The longest a request waits for the disk. */
     private static final Duration PATIENCE = Duration.ofMillis(100);
 
     private static final String DRAFT = "draft-";
@@ -49,9 +49,9 @@ public final class AuditSpool implements Audit, AutoCloseable {
     record Draft(String key, NotedDeed noted) {}
 
     /**
-     * Goes on with what the last process has left in a folder.
+     * Resumes with the events that the previous process left in the folder.
      *
-     * @param wake notified when something new waits
+     * @param onNewEvent called when an event is queued
      */
     public AuditSpool(Path folder, String node, InstantSource clock, Runnable wake)
             throws IOException {
@@ -65,7 +65,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
             try {
                 NotedDeed found = NotedDeed.parse(left.getValue());
 
-                // In a folder that was copied from another node, they are that node's to hand in.
+                // If the folder was copied from another node, that node submits its own events.
                 if (found.node().equals(node)) {
                     NotedDeed noted =
                             found.run().equals(DRAFT) ? numbered(found, found.deed()) : found;
@@ -89,7 +89,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         await();
     }
 
-    /** A call begins. */
+    /** Persists a draft for a call that is starting. */
     synchronized Draft begin(Deed deed, Origin origin) {
         Draft draft =
                 new Draft(
@@ -103,13 +103,13 @@ public final class AuditSpool implements Audit, AutoCloseable {
         return draft;
     }
 
-    /** A call is over, and these events take its place. */
+    /** Replaces a finished call's draft with its final events. */
     synchronized void end(Draft draft, List<Deed> deeds) {
         deeds.forEach(deed -> add(draft.noted(), deed));
         file.remove(draft.key());
     }
 
-    /** Gives the disk a moment to take what was noted. */
+    /** Waits briefly for queued events to reach the disk. */
     void await() {
         file.await(PATIENCE);
     }
@@ -213,19 +213,19 @@ public final class AuditSpool implements Audit, AutoCloseable {
         floodSince = clock.instant();
     }
 
-    /** The oldest so many that may enter. */
+    /** Returns the oldest events that are ready to be submitted. */
     synchronized List<NotedDeed> oldest(int most) {
         endSums();
         return waiting.values().stream().limit(most).toList();
     }
 
-    /** All that waits, with the sums as they stand; oldest first. */
+    /** Returns all pending events, oldest first, followed by the unfinished aggregates. */
     synchronized List<NotedDeed> all() {
         return Stream.concat(waiting.values().stream(), sums.values().stream().map(Draft::noted))
                 .toList();
     }
 
-    /** Lets go of what has entered. */
+    /** Removes the events that the chain now contains. */
     synchronized void forget(AuditChain chain) {
         for (NotedDeed noted :
                 waiting.values().stream().takeWhile(n -> chain.has(n, false)).toList()) {
@@ -234,7 +234,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         }
     }
 
-    /** Why events may be lost; empty when none is. */
+    /** Returns why events may be lost, or an empty string. */
     synchronized String problem() {
         return waiting.size() >= MOST / 2
                 ? waiting.size()

@@ -36,7 +36,7 @@ public record AuditedJoinHandler(JoinHandler inner, Audit audit, Supplier<Cluste
         } catch (ApiException e) {
             if (e.kind()
                     != ApiException.Kind
-                            .UNAVAILABLE) { // a newcomer tries each node, until one leads
+                            .UNAVAILABLE) { // a joining machine tries each node until it finds the leader
                 audit.note(AuditDescriptions.thrown(deed, e), origin);
             }
             throw e;

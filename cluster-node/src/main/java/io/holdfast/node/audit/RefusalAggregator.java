@@ -12,21 +12,24 @@ import java.util.Optional;
  * wrong passwords cannot hide a refused deletion. Pure; not thread-safe.
  */
 final class RefusalAggregator {
-    /** The span. */
     static final Duration SPAN = Duration.ofMinutes(5);
 
-    /** Of one person from one address, so many get an entry each. */
+    /** Refusals per user and address that get an entry of their own. */
     static final int EACH = 5;
 
-    /** So many pairs of person and address are told apart. */
+    /** Distinct pairs of user and address that are tracked per action. */
     static final int SENDERS = 10;
 
     private final Map<String, Map<Sum, Integer>> byAction = new HashMap<>();
 
-    /** What the refusals of one sum have in common. */
+    /** The key under which refusals are aggregated. */
     record Sum(String who, String action, Origin origin) {}
 
-    /** Counts a refusal. @return the sum that it goes into; empty when it gets an entry */
+    /**
+     * Counts a refusal.
+     *
+     * @return the aggregate to add it to, or empty if it gets its own entry
+     */
     Optional<Sum> count(Deed deed, Origin origin) {
         Map<Sum, Integer> senders = byAction.computeIfAbsent(deed.action(), _ -> new HashMap<>());
         Sum sender = new Sum(deed.who(), deed.action(), origin);

@@ -21,12 +21,12 @@ import org.slf4j.LoggerFactory;
 final class WriteBehindMapFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBehindMapFile.class);
 
-    /** What is written outlives the process at once, and a loss of power after this time. */
+    /** Written data survives a process crash immediately, and a power loss after this interval. */
     private static final Duration SYNC = Duration.ofMillis(200);
 
     private static final Duration RETRY = Duration.ofSeconds(2);
 
-    /** With so many more lines than it needs, the file is written anew. */
+    /** The file is compacted when it exceeds twice the live lines by this many. */
     private static final int SLACK = 2_000;
 
     private final Path file;
@@ -41,14 +41,14 @@ final class WriteBehindMapFile implements AutoCloseable {
     private boolean closed;
     private String problem = "";
 
-    /** Replaces the file by one with these lines. */
+    /** Replaces the file's contents with the given entries. */
     WriteBehindMapFile(Path file, Map<String, String> first) {
         this.file = file;
         this.lines = new LinkedHashMap<>(first);
         writer.start();
     }
 
-    /** What a file holds, in the order in which it was put; a last line that was not finished is none. */
+    /** Reads the entries in insertion order, ignoring an incomplete last line. */
     static Map<String, String> read(Path file) throws IOException {
         Map<String, String> found = new LinkedHashMap<>();
         for (String line : AuditArchive.lines(file, 128 << 20)) {
@@ -81,7 +81,7 @@ final class WriteBehindMapFile implements AutoCloseable {
         notifyAll();
     }
 
-    /** Waits until what was put so far is written, but no longer than this, and not for a disk that fails. */
+    /** Waits up to {@code timeout} for earlier changes to be written. Returns at once if the disk is failing. */
     synchronized void await(Duration patience) {
         long wanted = changes;
         long end = System.nanoTime() + patience.toNanos();
@@ -97,7 +97,7 @@ final class WriteBehindMapFile implements AutoCloseable {
         }
     }
 
-    /** Why it cannot be written; empty when it can. */
+    /** Returns why the file cannot be written, or an empty string. */
     synchronized String problem() {
         return problem;
     }
@@ -175,7 +175,7 @@ final class WriteBehindMapFile implements AutoCloseable {
         return !closed;
     }
 
-    /** Writes the rest. */
+    /** Flushes pending changes and stops the writer. */
     @Override
     public void close() {
         synchronized (this) {

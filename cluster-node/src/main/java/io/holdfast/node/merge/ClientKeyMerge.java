@@ -35,7 +35,7 @@ final class ClientKeyMerge {
     static Resource merged(ClusterState state, ReturnedResources returned, Resource ours) {
         Resource theirs = returned.get(ours.id()).orElseThrow();
         Optional<Resource> base = returned.base(ours.id());
-        // A secret that no key here opens would make every enrolment fail.
+        // A secret that none of this site's keys can decrypt would make every enrolment fail.
         if (hasSameKeys(base, theirs) || lacksKey(state, returned, theirs)) {
             return ours;
         }

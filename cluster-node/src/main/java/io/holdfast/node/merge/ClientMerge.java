@@ -29,7 +29,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                         return;
                     }
                     if (ClientKeyMerge.isChangedOnlyThere(returned, ours)) {
-                        // One note for all: a rotation changes every client.
+                        // One shared note, because a rotation changes every client.
                         plan.add(
                                 plan.write(merged),
                                 "Took over the clients' keys that only that site had changed.");
@@ -42,7 +42,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                 });
     }
 
-    /** Adds a client that this site lacks: as it was if that is possible, and otherwise retired, only for restores. */
+    /** Adds a client that this site lacks: unchanged if possible, otherwise as a retired client that serves only restores. */
     void add(Resource theirs) {
         addReferences(theirs);
         ClusterState state = plan.state();
@@ -157,7 +157,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                                 }));
     }
 
-    /** Returns this site's name of the same resource, or else that name if it exists here, or else any of the type. */
+    /** Returns this site's name for the resource. Falls back to a resource with the same name, then to any of that type. */
     private Optional<String> nameHere(Resource.Type type, String name) {
         ClusterState state = plan.state();
         return returned.named(type, name)

@@ -59,7 +59,11 @@ record DomainKeyMerge(
                 : own.isEmpty();
     }
 
-    /** @param clients whose keys are needed even if this site has removed them */
+    /**
+     * Adds the returned site's new keys.
+     *
+     * @param clients the clients whose keys are added even if this site has removed them
+     */
     void merge(List<Resource> clients) {
         List<Resource> added =
                 returned.changed(Resource.Type.DOMAIN_KEY).stream()
@@ -113,8 +117,8 @@ record DomainKeyMerge(
     }
 
     /**
-     * Writes the copy that keeps a rotated key's former domain. Clients without an order to move stay in that domain, so their
-     * backups go on. The copy then remains in use, which {@code key rotate} takes for a rotation to finish.
+     * Writes the copy that preserves a rotated key's former domain. Clients with no pending move stay in that domain so that
+     * their backups continue. The copy then remains in use, which {@code key rotate} treats as an unfinished rotation.
      */
     private boolean retire(Resource key) {
         Optional<Resource> found =

@@ -31,8 +31,8 @@ final class MarkMerge {
                                             !Objects.equals(
                                                     base.get(entry.piece().toString()),
                                                     note.info().get(entry.piece().toString())))
-                                    // Good marks first: a bad one settles the suspect backups up to
-                                    // the next of them.
+                                    // Good marks first, because a bad mark resolves the suspect
+                                    // backups up to the next good one.
                                     .sorted(
                                             Comparator.comparing(
                                                     entry -> entry.mark() != BackupMark.GOOD))

@@ -26,7 +26,7 @@ final class MergePlan {
     private final Set<String> noted;
     private ClusterState state;
 
-    /** @param lineage the returned site's */
+    /** @param lineage the lineage of the returned site */
     MergePlan(ClusterState state, UUID lineage) {
         this.state = state;
         this.lineage = lineage;

@@ -31,10 +31,10 @@ public final class ReconcileReport {
     private ReconcileReport() {}
 
     /**
-     * The whole report.
+     * Builds the full report.
      *
-     * @param stage how far the return is
-     * @param shown whether a job's piece may be shown as protected
+     * @param stage the progress of the site's return
+     * @param isProtected whether a job's backup may be shown as protected
      */
     public static ReconcileView view(
             ClusterState state,
@@ -117,7 +117,7 @@ public final class ReconcileReport {
                 .map(item -> setting(new ReturnedChange(state, returned, item)));
     }
 
-    /** One divergent resource, as it stands to what is here now. */
+    /** Describes one divergent resource relative to its current version at this site. */
     public static ReconcileView.Setting setting(ReturnedChange change) {
         ClusterState state = change.state;
         DivergentResource item = change.item;

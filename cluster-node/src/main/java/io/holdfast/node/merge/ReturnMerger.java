@@ -34,7 +34,7 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
     private final MemberStates members;
     private final Predicate<DomainKeyResource> isSigned;
 
-    /** A long merge outlasts the member's call, whose repetition must then be quick. */
+    /** Logs already merged. A long merge outlasts the member's call, so its retry must return quickly. */
     private final Set<LogEnd> merged = new HashSet<>();
 
     /** Reads a returned member's cluster state. */
@@ -59,7 +59,7 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
         this.isSigned = isSigned;
     }
 
-    /** Asks the members themselves, without the deadline of the call that is being served. */
+    /** Reads the states from the members by RPC, outside the deadline of the call being served. */
     public static MemberStates through(PeerMonitor peers, Supplier<Mbr> mbr) {
         return (member, lineage, epoch) -> {
             NodeAddress node =

@@ -65,7 +65,7 @@ public final class ReturnedChange {
                 : kind;
     }
 
-    /** Whether it is or uses a key that this site lacks, and that its passphrases would not open. */
+    /** Whether the item is or uses a key that this site lacks and that this site's passphrases cannot unlock. */
     boolean needsPassphrase() {
         return item.theirs().stream()
                 .flatMap(theirs ->
@@ -78,7 +78,7 @@ public final class ReturnedChange {
                                 && !DomainKeyMerge.opens(state, returned, key));
     }
 
-    /** Returns the resource after the change; empty if there is none then. */
+    /** Returns the resource after the change, or empty if it would not exist. */
     public Optional<Resource> result() {
         return item.theirs()
                 .flatMap(theirs -> {
@@ -147,9 +147,9 @@ public final class ReturnedChange {
     }
 
     /**
-     * Returns the ordinary write that makes the change; empty if it is made already.
+     * Returns the command that applies the change, or empty if it is already applied.
      *
-     * @throws ApiException REFUSED if the result would be of no use
+     * @throws ApiException REFUSED if the result would be unusable
      */
     public Optional<StateCommand> write(long oursVersion) {
         if (needsPassphrase()) {

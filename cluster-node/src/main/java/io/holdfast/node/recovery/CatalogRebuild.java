@@ -59,11 +59,11 @@ final class CatalogRebuild {
 
     /** Sees each backup that has not expired, oldest first. */
     interface Visitor {
-        /** Whether it gets a row. */
+        /** Whether the backup should get a catalog row. */
         boolean takes(CatalogRowBuilder.Found found) throws IOException;
     }
 
-    /** @param node whose store it is */
+    /** @param nodeId the node that owns the store */
     CatalogRebuild(StoreReader store, String node, ClusterState state, RecoveryReport findings) {
         this.node = node;
         this.store = store;
@@ -77,7 +77,7 @@ final class CatalogRebuild {
         return this;
     }
 
-    /** The rows that belong into a node's database: all but those of catalogs that its site serves elsewhere. */
+    /** Selects the rows for a node's database: all except those of catalogs that another host of its site serves. */
     static Predicate<CatalogRecord> rowsOf(NodeConfig node, ClusterState state) {
         StateQueries lookup = StateQueries.in(state);
         // The state may be from before the node moved.
@@ -97,7 +97,7 @@ final class CatalogRebuild {
         return row -> !elsewhere.contains(row.originCatalog());
     }
 
-    /** Rows that are there stay as they are. A piece that has expired gets one, too: its tombstone needs it. */
+    /** Adds the missing rows and leaves existing ones unchanged. An expired backup also gets a row, which its tombstone needs. */
     void into(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor)
             throws IOException {
         store.damage().forEach(findings::problem);
@@ -169,8 +169,9 @@ final class CatalogRebuild {
     }
 
     /**
-     * Whether the store had every backup that a site which returns would be waited for, and all chunks of each. The last member of a pool may lack
-     * chunks of others: of a revoked client's, and of one whose job the cluster state has forgotten, which the other site has or nobody counts on.
+     * Whether the store had, complete with all chunks, every backup that a returning site is expected to deliver. The last
+     * member of a pool may lack chunks of other backups: a revoked client's, or one whose job was evicted from the cluster
+     * state, and which is therefore at the other site or not relied on.
      */
     boolean hasAllAwaited() {
         return whole;
@@ -189,7 +190,7 @@ final class CatalogRebuild {
         }
     }
 
-    /** Asked first: a frame that was ended as unlisted must not take the row of its job's backup. */
+    /** Checked first, so that a header expired as unlisted does not take the row of its job's real backup. */
     private boolean isNotEnded(PieceHeader header) {
         UUID unlisted = ExpiredPiece.ofUnlisted(header.id());
         if (state.ending(unlisted).isPresent()) {
@@ -233,14 +234,17 @@ final class CatalogRebuild {
         return true;
     }
 
-    /** A compromised client controls how long verification takes, and restores are blocked meanwhile. */
+    /**
+     * Skips the expiring backups of revoked clients: a compromised client controls how long verification takes, and restores
+     * wait for it.
+     */
     private boolean isGivenUp(CatalogRowBuilder.Found found) {
         return found.kind() == CatalogRowBuilder.Kind.RECORDED
                 && isRevoked(found.row())
                 && state.ending(found.row().piece()).isPresent();
     }
 
-    /** False also when its client's time is over. */
+    /** Whether verification finds chunks missing. Returns false once the client's time limit is used up. */
     private boolean lacksChunks(CatalogRowBuilder.Found found) throws IOException {
         CatalogRecord row = found.row().record();
         long began = System.nanoTime() - proofNanos.getOrDefault(row.client(), 0L);
@@ -269,7 +273,7 @@ final class CatalogRebuild {
         }
     }
 
-    /** A row that the catalog does not take holds up no other. */
+    /** Writes a batch. A rejected row does not block the others. */
     private void write(CatalogDatabase catalog, List<CatalogRow> rows) throws IOException {
         try {
             added +=
@@ -289,7 +293,7 @@ final class CatalogRebuild {
         }
     }
 
-    /** A backup, at the beginning of a sentence. */
+    /** Describes a backup, capitalized to start a sentence. */
     static String named(CatalogRow row) {
         return "Backup "
                 + row.piece()

@@ -29,7 +29,7 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
     private final InstantSource clock = InstantSource.system();
     private final SecureRandom random = new SecureRandom();
 
-    /** For the service loader. */
+    /** Required by {@code ServiceLoader}. */
     public DefaultRecoveryRunner() {}
 
     @Override
@@ -77,7 +77,7 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
                 .map(state -> header -> factsOf(state, header));
     }
 
-    /** The job's row has what the leader has found, such as a missing source. */
+    /** Prefers the job's row to the header, because it includes the leader's findings, such as a missing source. */
     private static StoredFacts factsOf(ClusterState state, CatalogRecord header) {
         CatalogRecord row =
                 JobPlanner.makerOf(state, header.piece()).flatMap(JobRecord::row).orElse(header);

@@ -18,10 +18,10 @@ import java.util.stream.Stream;
 
 /** Records a node's new host in the cluster state, for {@code node move} and {@code recover --host}. Each step can be repeated. */
 record HostChange(String node, String host, RecoveryReport findings) {
-    /** An older node would drop the former hosts, and not find its backups. */
+    /** An older node would drop the list of former hosts, and so fail to find existing backups. */
     private static final Release SINCE = new Release(0, 3, 0);
 
-    /** @param answers of the other nodes */
+    /** Throws if the MBR or the version of another node rules out the move. */
     void requirePossible(Mbr mbr, List<NodeDescription> answers) {
         if (isDone(mbr)) {
             return;
@@ -53,7 +53,7 @@ record HostChange(String node, String host, RecoveryReport findings) {
         return mbr.node(node).filter(listed -> listed.host().equals(host)).isPresent();
     }
 
-    /** At the active site. */
+    /** Records the move through the leader of the active site. */
     void record(ClusterState state, RecoveryCertIssuer made, NodeAddress leader) {
         requirePossible(state);
         String site = state.mbr().flatMap(mbr -> mbr.siteOf(node)).orElseThrow().word();
@@ -61,7 +61,7 @@ record HostChange(String node, String host, RecoveryReport findings) {
         var _ = made.ask(leader, api -> api.changeSite(change));
     }
 
-    /** In the state from which the node will take over. */
+    /** Records the move in the state from which the node will take over. */
     void record(StateRollForward amendment) {
         requirePossible(amendment.state());
         Mbr mbr = amendment.state().mbr().orElseThrow();
@@ -75,7 +75,7 @@ record HostChange(String node, String host, RecoveryReport findings) {
         }
     }
 
-    /** Says what does not follow the node by itself. */
+    /** Reports the move, and the settings that the operator must update manually. */
     void report(ClusterState moved) {
         StateQueries lookup = StateQueries.in(moved);
         NodeAddress now = lookup.mbr().node(node).orElseThrow();

@@ -136,7 +136,7 @@ final class NodeMove {
         return config.data().resolve("promise");
     }
 
-    /** Also at its old host: this folder may be a copy. */
+    /** Checks the old host as well, because this folder may be a copy. */
     private void requireStopped() throws IOException, ConfigException {
         NodeAddress listed = keys.mbr().node(config.node()).orElseThrow();
         for (NodeAddress at : List.of(listed, listed.movedTo(host))) {
@@ -153,7 +153,7 @@ final class NodeMove {
         }
     }
 
-    /** The new {@code node.yml}, proven to be read as meant before anything changes. */
+    /** Returns the new {@code node.yml}, after checking that it parses to the new host. */
     private byte[] yaml() throws IOException, ConfigException {
         byte[] text =
                 utf8(
@@ -211,7 +211,7 @@ final class NodeMove {
             begin();
             for (LogTail own : openLogs()) {
                 if (!own.lineage().equals(active.lineage())) {
-                    // It may have what the other site never received.
+                    // This log may hold entries that the other site never received.
                     PostRecoveryFailover.keep(config.data(), own);
                 }
             }
@@ -269,7 +269,7 @@ final class NodeMove {
         DurableFile.write(config.moveFile(), utf8(host + "\n"));
     }
 
-    /** The logs in the Raft folder, to their last entry. Only a Raft server can read them. */
+    /** Reads the complete logs in the Raft folder. This needs a temporary Raft server. */
     private List<LogTail> openLogs() throws IOException {
         List<LogTail> logs = new ArrayList<>();
         if (Files.notExists(raft)) {
@@ -313,7 +313,10 @@ final class NodeMove {
         }
     }
 
-    /** The key stays, because secrets are sealed for it; and the dates, so that a revocation still applies. */
+    /**
+     * Reissues a certificate for the new host. Keeps the key, for which secrets are sealed, and the validity dates, so that
+     * revocations still apply.
+     */
     private void certify(String role, Optional<Path> folder) throws IOException {
         if (folder.isPresent()) {
             Path file = folder.get().resolve("cert.pem");
@@ -331,7 +334,7 @@ final class NodeMove {
         }
     }
 
-    /** That of the operator whom {@code init} or {@code recover} made beside the node. */
+    /** Updates the operator context that {@code init} or {@code recover} created next to the node's folder. */
     private void updateContext(Mbr mbr) {
         Path file = config.file().resolveSibling("../../operator/context.json").normalize();
         if (Files.notExists(file)) {

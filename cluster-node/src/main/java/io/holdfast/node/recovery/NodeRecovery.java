@@ -66,7 +66,7 @@ import java.util.function.Consumer;
 
 /** Executes a {@link RecoveryPlan}: inspects, asks the user, and writes the folders of a node and an operator. Single use. */
 final class NodeRecovery {
-    /** For the proofs of one client, where no merge depends on them. */
+    /** Time limit for verifying one client's backups, unless a merge depends on the result. */
     private static final Duration BRIEF = Duration.ofMinutes(2);
 
     private static final Duration LOOK = Duration.ofMillis(500);
@@ -83,7 +83,7 @@ final class NodeRecovery {
     private final Site site;
     private final Optional<HostChange> move;
 
-    /** The newest that is known: the file's may be years old. */
+    /** The newest MBR seen so far. The supplied file may be years old. */
     private Mbr mbr;
 
     private List<NodeDescription> answers = List.of();
@@ -124,7 +124,11 @@ final class NodeRecovery {
         return FolderChunkStore.findIncarnation(own).map(_ -> own);
     }
 
-    /** The cluster state that a store carries. @throws ApiException when it has none of this cluster */
+    /**
+     * Reads the copy of the cluster state in a store.
+     *
+     * @throws ApiException if the store has none for this cluster
+     */
     static StateBackupFile copyIn(Path store, UnlockedMbr keys, RecoveryReport findings) {
         List<String> unread = new ArrayList<>();
         Optional<StateBackupFile> copy =
@@ -203,7 +207,7 @@ final class NodeRecovery {
         }
     }
 
-    /** Nobody else runs as this node, or has its store. */
+    /** Requires that no other process runs as this node or uses its store. */
     private void requireFree() throws IOException {
         NodeAddress node = mbr.node(self).orElseThrow();
         for (NodeAddress at :
@@ -267,7 +271,8 @@ final class NodeRecovery {
     }
 
     private void requireListed(Mbr other) {
-        // By its host alone: an old MBR is good for a node that has moved away and back.
+        // Compare only the host, so that an old MBR still works for a node that has moved away and
+        // back.
         if (other.node(self)
                 .filter(node ->
                         move.isPresent() || node.host().equals(mbr.node(self).orElseThrow().host()))
@@ -280,9 +285,9 @@ final class NodeRecovery {
         }
     }
 
-    // ---------------------------------------------------------------- from the nodes that run
+    // Recovery from running nodes
 
-    /** @return the node that leads then */
+    /** Makes the candidate's site take over, and returns its leader. */
     private NodeDescription failOver(
             SurvivingNodeClient others, NodeDescription taker, Consumer<String> confirm)
             throws IOException, InterruptedException {
@@ -346,8 +351,8 @@ final class NodeRecovery {
                         .filter(own -> !own.lineage().equals(active.lineage()));
         LogTail standsIn = active;
         if (left.isPresent()) {
-            // As a site that returns: what only its store has is merged, and its changes are
-            // reported.
+            // Treat it as a returning site: merge the backups that only its store has, and report
+            // its changes.
             StateRollForward amendment = amendment(left.get());
             if (rebuild(
                     config,
@@ -389,7 +394,7 @@ final class NodeRecovery {
         finish(home, Optional.of(made), state);
     }
 
-    /** Writes the operator and the revocation into the running record. Either may be refused while a site is missing. */
+    /** Writes the operator and the revocation to the running cluster. Either write may be refused while a site is down. */
     private void enter(RecoveryCertIssuer made, ClusterState state, NodeAddress leader) {
         RevocationResource revocation = made.revocation();
         try {
@@ -425,7 +430,7 @@ final class NodeRecovery {
         }
     }
 
-    // ---------------------------------------------------------------- from a store
+    // Recovery from a store
 
     private void alone(RecoveryStagingFolder home, Consumer<String> confirm)
             throws IOException, ConfigException {
@@ -470,7 +475,8 @@ final class NodeRecovery {
                                         wish.above().orElse(from.promise()))),
                         site,
                         random);
-        // First in the store: another recovery from it must go further still.
+        // Save the promise in the store first, so that a later recovery from it picks a higher
+        // epoch.
         var _ =
                 new StateBackupFile(
                                 from.node(), from.written(), promise, from.settings(), from.tail())
@@ -537,7 +543,7 @@ final class NodeRecovery {
         finish(home, Optional.empty(), state);
     }
 
-    /** As a member that a failover may read. */
+    /** Sets the node up as a standby member whose state a failover may use. */
     private static void standBy(NodeConfig config, LogTail tail, Epoch promise) throws IOException {
         Path raft = config.data().resolve("raft");
         var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
@@ -546,7 +552,7 @@ final class NodeRecovery {
         stand(config, "STANDBY", tail, promise);
     }
 
-    // ---------------------------------------------------------------- of every way
+    // Shared steps
 
     private static void stand(NodeConfig config, String role, LogTail tail, Epoch promise)
             throws IOException {
@@ -556,7 +562,7 @@ final class NodeRecovery {
                 config.data().resolve("promise"), Collections.max(List.of(promise, epoch)));
     }
 
-    /** @return see {@link CatalogRebuild#hasAllAwaited} */
+    /** Rebuilds the catalog from the store, and returns {@link CatalogRebuild#hasAllExpectedBackups}. */
     private boolean rebuild(
             NodeConfig config,
             ClusterState state,
@@ -593,7 +599,7 @@ final class NodeRecovery {
             findings.next("holdfast status --context " + file);
         });
         move.ifPresent(to -> to.report(state));
-        // Their secrets were sealed for the lost key of the node.
+        // Alert secrets were sealed for the node's lost key.
         state.resources(Resource.Type.ALERT).stream()
                 .map(VersionedResource::resource)
                 .filter(alert -> AlertResource.of(alert).needsSecret())
@@ -603,7 +609,7 @@ final class NodeRecovery {
                                         + AlertSecretCipher.advice(alert.name())));
     }
 
-    /** @return the context; beside the first operator's folder where that has survived */
+    /** Writes a new operator folder, next to any that has survived, and returns its context file. */
     private Path operator(RecoveryCertIssuer made, ClusterState state) throws IOException {
         Path folder = wish.folder().resolve("operator");
         for (int n = 2; ClusterFolderLayout.isOccupied(folder); n++) {
@@ -617,7 +623,7 @@ final class NodeRecovery {
                 domains(keys, state, findings));
     }
 
-    /** What the passphrase opens of each dedup domain; one that it does not open is a problem. */
+    /** Unlocks the keys of each dedup domain, and reports those that the passphrase does not open. */
     static Map<UUID, UnlockedDomainKeys> domains(
             UnlockedMbr keys, ClusterState state, RecoveryReport findings) {
         Map<UUID, UnlockedDomainKeys> opened = new HashMap<>();

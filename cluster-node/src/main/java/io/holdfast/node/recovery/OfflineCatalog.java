@@ -160,7 +160,10 @@ final class OfflineCatalog implements AutoCloseable {
         findings.next("holdfast server --config " + node.file());
     }
 
-    /** Within its folder, which may be a disk of its own. The log goes first: a new database must not find it. */
+    /**
+     * Moves the SQLite files to a subfolder, since the folder may be a separate disk. The WAL moves first, so that a new
+     * database never finds it.
+     */
     private void setAside() throws IOException {
         Path aside = CatalogLocation.folder(node).resolve("before-" + clock.millis());
         for (String name : List.of("catalog.db-wal", "catalog.db-shm", "catalog.db")) {

@@ -43,7 +43,7 @@ import java.util.function.Function;
  * recorded keys of surviving agents.
  */
 final class RecoveryCertIssuer {
-    /** A node takes a revocation that is five minutes off its clock, and certificates begin as early: half for each. */
+    /** Nodes tolerate five minutes of clock skew for revocations and certificate start times. Each gets half of that margin. */
     private static final Duration BACK = CertificateAuthority.EARLY.dividedBy(2);
 
     private final UnlockedMbr keys;
@@ -95,7 +95,7 @@ final class RecoveryCertIssuer {
             try {
                 all.add(verifier.revocation(RevocationResource.of(resource.resource()).signed()));
             } catch (CertificateException e) {
-                // Nobody obeys it, either.
+                // Nodes ignore an invalid revocation too.
             }
         }
         return all;
@@ -143,7 +143,7 @@ final class RecoveryCertIssuer {
         return new NodeCredentialIssuer(keys.members(), revocations, clock);
     }
 
-    /** What ends the certificates of the lost machines. */
+    /** Returns the revocation of the lost machines' certificates. */
     RevocationResource revocation() {
         return new RevocationResource(
                 ofLost.subjects().getFirst() + " " + ofLost.until(),
@@ -152,7 +152,7 @@ final class RecoveryCertIssuer {
                 "replaced by a recovery");
     }
 
-    /** The operator as the cluster state lists one; under the id that the name has there, if any. */
+    /** Returns the operator's resource, reusing the id of an existing operator with that name. */
     Resource listed(ClusterState state, UUID fresh) {
         String name = operator.identity().id();
         return new OperatorResource(

@@ -237,7 +237,7 @@ final class RecoveryDryRun {
         }
     }
 
-    /** Opens every chunk of a backup. */
+    /** Reads and decrypts every chunk of a backup. */
     private boolean read(StoreReader store, Sample sample) {
         try {
             store.openAll(

@@ -18,18 +18,18 @@ import java.util.stream.Collectors;
  * Decides how to recover a lost node, based on which other nodes respond. Pure. The first row that applies:
  *
  * <pre>
- * a node leads an active site                        JOIN       as a new member; the record stays the cluster's
- * a majority of a site has the record                FAIL_OVER  that site takes over first
- * a node of this site waits with a recovered record  FOLLOW     with the same record, for their majority
+ * a node leads an active site                        JOIN       as a new member; the cluster keeps its state
+ * a majority of a site has the state                 FAIL_OVER  that site takes over first
+ * a node of this site waits with a recovered state   FOLLOW     with the same state, to form a majority
  * anything else                                      ALONE      from a store's copy, in an epoch far above
  * </pre>
  *
- * @param with the node that it is done with; empty for ALONE
+ * @param with the running node to recover from; empty for ALONE
  */
 record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
     /**
-     * How far above all that it knows a node goes on alone, at least. A copy may have missed changes of the active site, each of
-     * which takes one or two numbers; and agents believe no leap beyond {@link Epoch#MAX_LEAP}.
+     * The minimum epoch increase when a node recovers alone. Its copy may have missed changes of the active site, each using
+     * one or two epoch numbers. Agents reject an increase above {@link Epoch#MAX_LEAP}.
      */
     static final int LEAP = 100;
 
@@ -41,11 +41,11 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
     }
 
     /**
-     * The plan for a node.
+     * Plans a node's recovery.
      *
-     * @param answers of the other nodes
+     * @param answers the responses of the other nodes
      * @param lost other nodes of its site whose disks are lost
-     * @throws ApiException when no way is safe now
+     * @throws ApiException if no strategy is currently safe
      */
     static RecoveryPlan of(Mbr mbr, String self, List<NodeDescription> answers, Set<String> lost) {
         Site site = mbr.siteOf(self).orElseThrow();
@@ -140,7 +140,10 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
         return new RecoveryPlan(waiting.isPresent() ? Strategy.FOLLOW : Strategy.ALONE, waiting);
     }
 
-    /** The promise of a node that goes on alone. Chance keeps two recoveries from copies of one store apart. */
+    /**
+     * Returns the epoch to promise when recovering alone. It is randomized so that two recoveries from copies of one store
+     * differ.
+     */
     static Epoch leap(Epoch highest, Site site, RandomGenerator random) {
         return new Epoch(highest.n() + LEAP + random.nextInt(LEAP), site);
     }

@@ -43,7 +43,7 @@ final class RecoveryStagingFolder implements AutoCloseable {
     private final Path home;
     private final Path draft;
 
-    /** @throws ApiException when files are there: a recovery writes over none */
+    /** @throws ApiException if the folder contains files, since a recovery overwrites nothing */
     RecoveryStagingFolder(Path folder, String node) throws IOException {
         this.node = node;
         this.home = ClusterFolderLayout.node(folder, node);
@@ -52,7 +52,6 @@ final class RecoveryStagingFolder implements AutoCloseable {
         ClusterFolderLayout.delete(draft);
     }
 
-    /** Where a node keeps its store. */
     static Path store(Path folder, String node) {
         return ClusterFolderLayout.node(folder, node).resolve("data/store");
     }
@@ -85,7 +84,7 @@ final class RecoveryStagingFolder implements AutoCloseable {
      * Writes keys, MBR and configuration. Ports and devices are those that the cluster state has at the node's host.
      *
      * @param settings further sections of {@code node.yml}
-     * @return the configuration, with the paths of the draft
+     * @return the configuration, with paths in the staging folder
      */
     NodeConfig write(
             UnlockedMbr keys, NodeCredentialIssuer enrolment, ClusterState state, String settings)
@@ -148,10 +147,10 @@ final class RecoveryStagingFolder implements AutoCloseable {
     }
 
     /**
-     * Makes the draft the node's folder.
+     * Moves the staged files into the node's folder.
      *
-     * @param store becomes the node's; by a link, where it is somewhere else
-     * @return its {@code node.yml}
+     * @param store the node's store, which is symlinked if it is elsewhere
+     * @return the path of {@code node.yml}
      */
     Path finish(Optional<Path> store) throws IOException {
         Path own = Files.createDirectories(home.resolve("data")).resolve("store");
@@ -163,7 +162,7 @@ final class RecoveryStagingFolder implements AutoCloseable {
         return home.resolve(CONFIG);
     }
 
-    /** File by file: a folder may be another disk, where a move is a copy. */
+    /** Moves file by file, because a subfolder may be on another disk. */
     private static void move(Path from, Path to) throws IOException {
         if (Files.isDirectory(from)) {
             Files.createDirectories(

@@ -54,7 +54,7 @@ final class StateRollForward {
         }
     }
 
-    /** Takes a backup of the store in, unless the cluster state has it. Each gets a row. */
+    /** Adds a backup found in the store unless the cluster state has it. Always returns true: every backup gets a catalog row. */
     boolean takes(CatalogRowBuilder.Found found) {
         if (found.kind() == CatalogRowBuilder.Kind.RECORDED) {
             return true;
@@ -103,7 +103,10 @@ final class StateRollForward {
                 Optional.empty());
     }
 
-    /** A restore needs a client for its dedup domain. Its policy is not known, so a hold keeps its backups. */
+    /**
+     * Adds a placeholder client, which a restore needs for the dedup domain. Its policy is unknown, so a hold protects its
+     * backups.
+     */
     private void addClient(PieceHeader header) {
         CatalogRecord row = header.record();
         Optional<String> key =
@@ -154,7 +157,7 @@ final class StateRollForward {
                         + ", and can be restored with the passphrase.");
     }
 
-    /** Any other change; one that is refused is a problem. */
+    /** Applies a command, and reports a refusal as a problem. */
     void apply(StateCommand command) {
         LogEntryResult applied =
                 state.apply(
@@ -165,12 +168,12 @@ final class StateRollForward {
         }
     }
 
-    /** The cluster state with all of that. It ends where the copy did, so that a node that returns reports all that came later. */
+    /** Returns the updated state at the copy's original log position, so that a returning node reports every later entry. */
     LogTail tail() {
         return tailWith(state.recoveredAt(nowMicros));
     }
 
-    /** The same for a node's own log, which lacks nothing: expiry need not pause. */
+    /** Like {@link #tail}, for a node's own complete log, so expiry is not paused. */
     LogTail completeTail() {
         return tailWith(state);
     }

@@ -32,7 +32,7 @@ final class SurvivingNodeClient implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(20);
     private static final int CONNECT_MILLIS = 5_000;
 
-    /** After what a recovery before has revoked, and as early as that allows: clocks disagree. */
+    /** Allows for clock skew, while still starting after the revocation made by an earlier recovery. */
     private static final Duration EARLY = Duration.ofMinutes(2);
 
     private final UnlockedMbr keys;
@@ -41,7 +41,7 @@ final class SurvivingNodeClient implements AutoCloseable {
     private final Map<String, NodeAddress> asked = new HashMap<>();
     private ChannelCache channels;
 
-    /** @param as the node in whose name it asks */
+    /** @param nodeId the node whose identity is used */
     SurvivingNodeClient(UnlockedMbr keys, String as, InstantSource clock) throws IOException {
         this.keys = keys;
         this.as = as;
@@ -51,7 +51,7 @@ final class SurvivingNodeClient implements AutoCloseable {
                         keys.identity(PeerIdentity.NODE, as, clock.instant().minus(EARLY)));
     }
 
-    /** Whether something listens where a node would. */
+    /** Whether the node's site port accepts connections. */
     static boolean listens(NodeAddress node) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(node.host(), node.sitePort()), CONNECT_MILLIS);
@@ -62,9 +62,9 @@ final class SurvivingNodeClient implements AutoCloseable {
     }
 
     /**
-     * What those of these nodes say that run.
+     * Returns the descriptions of the nodes that are running.
      *
-     * @throws ApiException when one takes connections and does not answer: it must not be taken for lost
+     * @throws ApiException if a node accepts connections but does not respond, since it must not be treated as lost
      */
     List<NodeDescription> ask(List<NodeAddress> nodes) throws IOException {
         List<NodeDescription> answers = new ArrayList<>();
@@ -112,12 +112,12 @@ final class SurvivingNodeClient implements AutoCloseable {
         }
     }
 
-    /** Where a node is that has answered. */
+    /** Returns the address of a node that has responded. */
     NodeAddress address(NodeDescription node) {
         return Objects.requireNonNull(asked.get(node.node()));
     }
 
-    /** All that a node has of the cluster state. Asked in the epoch that it has promised, so that none rises. */
+    /** Reads a node's cluster state, using the epoch that it has already promised so that its promise is not raised. */
     LogTail record(NodeDescription node) throws RemoteException {
         Epoch promise = node.promise().orElseThrow();
         return node.lineage().isPresent()
@@ -125,7 +125,6 @@ final class SurvivingNodeClient implements AutoCloseable {
                 : client(address(node)).readNewestTail(promise);
     }
 
-    /** How a catalog of a node that has answered stands. */
     CatalogStatus catalog(NodeDescription node, Endpoint at) throws RemoteException {
         return new CatalogClient(
                         channels.channel(at, PeerIdentity.NODE, node.node()),

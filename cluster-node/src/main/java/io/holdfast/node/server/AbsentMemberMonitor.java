@@ -54,7 +54,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
     private static final Release FIRST_THAT_EVICTS = new Release(0, 3, 0);
 
-    /** Of the protected backups, the other site is asked for so many. A store that is being refilled gets the newest last. */
+    /** How many of the newest protected backups are checked at the other site. A store being refilled receives the newest last. */
     private static final int NEWEST = 1_000;
 
     private final PeerMonitor watch;
@@ -64,7 +64,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
     private final Map<Endpoint, LastCheck> checks = new HashMap<>();
 
     /**
-     * @param inputs what calls for a new check at once when it changes
+     * @param inputs values whose change triggers an immediate check
      * @param waitingSince by node, in nanoseconds
      */
     private record LastCheck(List<Object> inputs, long nanos, Map<String, Long> waitingSince) {}
@@ -104,7 +104,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         }
         if (nodesAnswer) {
             checks.put(pool.storage(), new LastCheck(inputs, System.nanoTime(), Map.of()));
-            // A node that has just started gets one pause to open its store.
+            // A node that has just started gets one interval to open its store.
             if (last == null
                     || !last.inputs.equals(inputs)
                     || named.size() < 2
@@ -211,7 +211,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                 .given();
     }
 
-    /** The pool's backups that nobody has expired: all unprotected ones, and the {@link #NEWEST} of the others. */
+    /** Returns the pool's unexpired backups: all unprotected ones, and the newest {@link #MAX_PROTECTED_CHECKED} protected ones. */
     private static List<JobRecord> backups(StateQueries lookup, PoolResource pool, Site site) {
         ClusterState state = lookup.state();
         Set<UUID> lost = state.lostPieces();

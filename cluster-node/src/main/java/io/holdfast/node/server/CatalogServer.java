@@ -51,7 +51,7 @@ final class CatalogServer implements AutoCloseable {
     private @Nullable CatalogDatabase database;
     private @Nullable GrpcServerHost host;
 
-    /** @param fatal told why this process must end */
+    /** @param onFatal receives the reason why this process must exit */
     CatalogServer(
             NodeConfig config,
             TlsMaterial tls,
@@ -67,7 +67,11 @@ final class CatalogServer implements AutoCloseable {
         this.fatal = fatal;
     }
 
-    /** Serves at once, or begins to watch the cluster state. @return the database, where {@code node.yml} names one */
+    /**
+     * Serves the configured catalog, or starts watching the cluster state for an assignment.
+     *
+     * @return the database, if {@code node.yml} names one
+     */
     Optional<CatalogDatabase> start(Supplier<ClusterState> record) throws IOException {
         if (config.is(NodeConfig.CATALOG_SERVER)) {
             return serve(config.listen().catalog().orElseThrow());
@@ -99,7 +103,7 @@ final class CatalogServer implements AutoCloseable {
         }
     }
 
-    /** @return whether the cluster state has a catalog for this node */
+    /** Serves the catalog that the cluster state assigns to this node, and returns whether there is one. */
     private boolean takeUp(StateQueries lookup) throws IOException {
         Optional<String> own =
                 lookup.state().mbr().flatMap(mbr -> mbr.node(config.node())).map(NodeAddress::host);
@@ -122,7 +126,7 @@ final class CatalogServer implements AutoCloseable {
         return false;
     }
 
-    /** Without this the node takes the catalog up again after each start. */
+    /** Writes the assignment to {@code node.yml}. If that fails, the node finds it in the cluster state after each start. */
     private void remember(String name, int port) {
         try {
             CatalogLocation.assign(config, name, port);
@@ -135,7 +139,7 @@ final class CatalogServer implements AutoCloseable {
         }
     }
 
-    /** @return empty when this was closed before */
+    /** Opens and serves the database. Returns empty if this server is already closed. */
     private synchronized Optional<CatalogDatabase> serve(int port) throws IOException {
         if (closed.getCount() == 0) {
             return Optional.empty();

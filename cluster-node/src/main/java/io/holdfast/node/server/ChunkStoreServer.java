@@ -65,7 +65,7 @@ final class ChunkStoreServer {
         return new Fact.Index(config.node(), usage.frames(), usage.freeFrames());
     }
 
-    /** What the node tells others of its store's bucket. */
+    /** Returns the state of the store's bucket for this node's health report. */
     static HostHealthReport.BucketState bucket(BucketUploader mover) {
         BucketSyncStatus report = mover.report();
         return new HostHealthReport.BucketState(
@@ -99,7 +99,7 @@ final class ChunkStoreServer {
         return Optional.of(store);
     }
 
-    /** What this node knows of its site, for the collector of its store (G4). */
+    /** Returns this node's view of its site, for its store's garbage collector (rule G4). */
     private GcService.Local here(Epoch epoch, boolean rehearsing) {
         RaftClusterStateStore log = core.log;
         String role = core.authority.role().name();
@@ -114,7 +114,7 @@ final class ChunkStoreServer {
                 rehearsing ? Set.of("a rehearsal") : Set.of());
     }
 
-    /** @return its clients' budgets */
+    /** Starts the storage, GC and pool services, and returns the per-client budgets. */
     ClientBudgets serveStorage(
             FolderChunkStore store,
             StoreVerifier verifier,
@@ -168,9 +168,8 @@ final class ChunkStoreServer {
     }
 
     /**
-     * Rows are applied only once the piece is durable at this site, wherever its storage runs. A piece
-     * that was lost with its storage never will be, nor may one that has expired; their rows must not
-     * hold up those behind them.
+     * Returns the check that delays a catalog row until its backup is durable at this site. Lost or expired backups may never
+     * become durable, so they pass, and do not block later rows.
      */
     static PiecePresenceCheck gate(
             Optional<ChunkStore> store,
@@ -210,7 +209,11 @@ final class ChunkStoreServer {
         };
     }
 
-    /** Keeps a copy of the cluster state in the store, where the node has one. @return what is wrong with that */
+    /**
+     * Starts keeping a copy of the cluster state in the node's store, if it has one.
+     *
+     * @return a supplier of health facts about that copy
+     */
     Supplier<List<Fact>> copyRecord(
             RaftHost raft, RaftClusterStateStore log, EpochGuard guard, RaftEventFanout events)
             throws IOException {

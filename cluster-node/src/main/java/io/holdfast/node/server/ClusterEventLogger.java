@@ -27,7 +27,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
 
     private final long since;
 
-    /** Writes what happens from now on: not again what is read from the disk at the start. */
+    /** Logs only new events, not those replayed from disk at startup. */
     public ClusterEventLogger(InstantSource clock) {
         this.since = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
@@ -41,10 +41,10 @@ public final class ClusterEventLogger implements RaftHostEventListener {
         }
     }
 
-    /** What an event says to people; empty when it says nothing that another one does not. */
+    /** Returns the log line for an event, or empty if it would be redundant. */
     static Optional<String> line(StateQueries lookup, StateChangeEvent event) {
         return switch (event) {
-            // Each second while one runs; the leader tells how it has ended.
+            // Written every second during a group restore. The leader logs the outcome.
             case StateChangeEvent.ResourceWritten e
                     when e.now().type() == Resource.Type.GROUP_RESTORE ->
                     Optional.empty();

@@ -104,7 +104,7 @@ final class CoreWiring {
                                 () -> lateLog.get().state()));
         ChannelCache siteChannels = parts.own(new ChannelCache(tls, alarms));
 
-        // Raft, and what listens to it.
+        // Raft and its listeners
         Path raftFolder = config.data().resolve("raft");
         incarnation = RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
         PromotionEligibilityTracker admission = PromotionEligibilityTracker.of(raftFolder);

@@ -72,7 +72,7 @@ public final class LeaderBackgroundTasks
     /** How long a write may wait for the other site's acknowledgement. */
     private static final Duration IN_TIME = Duration.ofSeconds(3);
 
-    /** How long that site may be silent while no write waits. */
+    /** How long the other site may be silent while no write is pending. */
     private static final Duration SILENT = SiteAckSender.SELDOM.plusSeconds(1);
 
     private static final Duration BOOTSTRAP_PATIENCE = Duration.ofSeconds(30);
@@ -137,7 +137,7 @@ public final class LeaderBackgroundTasks
         this.tasks = tasks;
     }
 
-    // ---------------------------------------------------------------- who may
+    // Leadership
 
     /** Called by the site state machine when this site owns the epoch. */
     @Override
@@ -167,7 +167,7 @@ public final class LeaderBackgroundTasks
         Epoch epoch = allowed;
         if (epoch == null) {
             if (mbr.get().nodes(Site.WITNESS).isEmpty()) {
-                handLeadershipHome(lineage); // in P3 the site machine says where it belongs
+                handLeadershipHome(lineage); // with a witness, the site state machine places the leader
             }
             return;
         }
@@ -215,7 +215,7 @@ public final class LeaderBackgroundTasks
         stopWork();
     }
 
-    /** A voter of the passive site that was elected gives the lead to the active site. */
+    /** Transfers leadership to the active site after a node of the passive site was elected. */
     private void handLeadershipHome(UUID lineage) {
         oneOffs.start(
                 "hand-home",
@@ -258,7 +258,7 @@ public final class LeaderBackgroundTasks
                             } catch (InterruptedException e) {
                                 LOG.debug("stopped while starting");
                             } catch (IOException | RuntimeException e) {
-                                LOG.error("The first lineage is not complete", e);
+                                LOG.error("Cannot finish initializing the cluster state", e);
                             }
                         }));
         loop(LeaderTask.of("protector", FAST, marker::round));
@@ -296,7 +296,7 @@ public final class LeaderBackgroundTasks
                                 } catch (InterruptedException e) {
                                     return;
                                 } catch (RuntimeException | OutOfMemoryError e) {
-                                    // Of direct memory, which does not end the process.
+                                    // Running out of direct memory does not end the process.
                                     LOG.warn("{}: {}", task.name(), e.toString(), e);
                                     if (!sleepQuietly(SLOW)) {
                                         return;
@@ -315,7 +315,7 @@ public final class LeaderBackgroundTasks
         }
     }
 
-    // ---------------------------------------------------------------- the first lineage
+    // Bootstrap
 
     private void bootstrap(Epoch epoch) {
         long patience = System.nanoTime() + BOOTSTRAP_PATIENCE.toNanos();
@@ -326,9 +326,9 @@ public final class LeaderBackgroundTasks
                 actions.openLineage(log.lineage(), epoch, patient ? own : own / 2 + 1);
                 return;
             } catch (IOException e) {
-                LOG.info("The first lineage waits: {}", e.getMessage());
+                LOG.info("Waiting to create the initial Raft group: {}", e.getMessage());
             } catch (RuntimeException e) {
-                LOG.error("The first lineage was not opened", e);
+                LOG.error("Cannot create the initial Raft group", e);
             }
             if (!sleepQuietly(SLOW)) {
                 return;
@@ -357,7 +357,10 @@ public final class LeaderBackgroundTasks
         }
     }
 
-    /** In one lineage (P3) nobody else has written who is suspended at this site. */
+    /**
+     * Records which clients are suspended at this site. With a witness (P3) the lineage never changes, so no other step does
+     * this.
+     */
     private void ensureSuspended() throws InterruptedException {
         StateCommand.SetSuspended now = StateQueries.in(log.state()).suspensions(site);
         if (!log.state().suspended().equals(now.clients())) {
@@ -365,7 +368,7 @@ public final class LeaderBackgroundTasks
         }
     }
 
-    // ---------------------------------------------------------------- members
+    // Membership
 
     /** Keeps the acknowledgement tracker and the Raft group in line with the MBR. */
     private void followSites() {
@@ -386,8 +389,8 @@ public final class LeaderBackgroundTasks
     }
 
     /**
-     * A node has acknowledged with two storages, so one is lost, and only an entry written after that can
-     * tell which. Where nobody writes, this does.
+     * If a node has acknowledged from two Raft storages, one of them is lost, and only a newer log entry shows which. Writes
+     * such an entry in case the cluster is idle.
      */
     private void tellStoragesApart() {
         SiteAckWaiter current;
@@ -405,11 +408,11 @@ public final class LeaderBackgroundTasks
                                 log.lineage().toString()));
             }
         } catch (SubmitException.Unavailable | ApiException e) {
-            LOG.info("Which storage of a node is alive is asked again: {}", e.getMessage());
+            LOG.info("Cannot determine a node's current Raft storage; will retry: {}", e.getMessage());
         }
     }
 
-    // ---------------------------------------------------------------- planned moves
+    // Switchover
 
     /** Aborts a drain whose node is gone or could not abort it. */
     private void takeBackDrain() {
@@ -436,7 +439,7 @@ public final class LeaderBackgroundTasks
         jobs.checkpoint(job);
     }
 
-    // ---------------------------------------------------------------- replication
+    // Replication
 
     /**
      * Replicates rows between catalogs. Every row write is followed by a log entry, so without new entries, in-sync catalogs need
@@ -451,7 +454,7 @@ public final class LeaderBackgroundTasks
         }
     }
 
-    /** Tells the machine when the other site acknowledges in time. */
+    /** Notifies the site state machine when the other site acknowledges in time. */
     @Override
     public void watchReplication(SiteStateMachineDriver controller) {
         List<String> passive = mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList();
@@ -479,7 +482,11 @@ public final class LeaderBackgroundTasks
                 UUID.randomUUID());
     }
 
-    /** Waits until the other site has all that stands here now. @return false when it was given up */
+    /**
+     * Waits until the other site has everything committed so far.
+     *
+     * @return false if this node closed or lost leadership first
+     */
     @Override
     public boolean awaitCaughtUp() throws InterruptedException {
         long index = log.appliedIndex();
@@ -504,7 +511,7 @@ public final class LeaderBackgroundTasks
         return false;
     }
 
-    /** Whether the other site has everything: record, chunks, catalog. */
+    /** Whether the other site has all of the cluster state, chunks and catalog rows. */
     @Override
     public boolean isLevel() {
         long index = log.appliedIndex();
@@ -513,7 +520,7 @@ public final class LeaderBackgroundTasks
                 && log.protectedIndex() >= index;
     }
 
-    /** Whether what the other site lacks is little enough for a switchover. */
+    /** Whether the replication backlog is small enough for a switchover. */
     @Override
     public boolean lagBounded() {
         return log.state().awaitedPieces().size() <= 100;

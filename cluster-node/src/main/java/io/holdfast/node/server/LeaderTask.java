@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * @param factory makes the round, once for each leadership
  */
 record LeaderTask(String name, Duration period, Duration idlePeriod, Supplier<Runnable> factory) {
-    /** Shorter than the minute after which a channel lets go of its peer: a handshake costs more than a round. */
+    /** Shorter than a channel's one-minute idle timeout, because a new handshake costs more than a round. */
     static final Duration IDLE = Duration.ofSeconds(50);
 
     /** A task that keeps its state from one leadership to the next. */

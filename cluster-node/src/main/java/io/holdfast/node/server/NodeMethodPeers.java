@@ -23,7 +23,6 @@ record NodeMethodPeers(
         Function<Endpoint, NodeApi> nodes)
         implements MethodPushService.Peers {
 
-    /** The nodes of a site that answer. */
     private Stream<NodeAddress> at(Site site) {
         return watch.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
@@ -38,7 +37,10 @@ record NodeMethodPeers(
                 .toList();
     }
 
-    /** The leader does, because {@code status} asks it; at a site without the leader, the first node. */
+    /**
+     * The leader manages agents, because {@code status} queries it. At the other site, the reachable node with the lowest id
+     * does.
+     */
     @Override
     public boolean looksAfterAgents() {
         if (authority.serves()) {

@@ -56,7 +56,7 @@ final class NodeParts implements AutoCloseable {
         return reference;
     }
 
-    /** Fails the start of a node whose wiring has forgotten a reference. */
+    /** Fails the node's startup if a late reference was never bound. */
     void requireBound() {
         for (Late<?> late : references) {
             Preconditions.checkState(late.part.isPresent(), "%s was never bound", late.type);

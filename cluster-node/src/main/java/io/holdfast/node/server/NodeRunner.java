@@ -6,12 +6,12 @@ import io.holdfast.node.state.Timing;
 
 /** Implements {@code holdfast server}: runs a node in this process until shutdown. */
 public final class NodeRunner implements ServerRunner {
-    /** For the service loader. */
+    /** Required by {@code ServiceLoader}. */
     public NodeRunner() {}
 
     @Override
     public int run(NodeConfig config) throws Exception {
-        // Whoever supervises the process starts it again: it must not linger half dead.
+        // Halt on a fatal error so that the supervisor restarts the process.
         NodeServer server =
                 NodeServer.start(
                         config,

@@ -14,7 +14,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
-/** What a node reports of itself to the other nodes. */
+/** Builds the status that a node reports to the other nodes. */
 final class NodeSelfReport {
     private final CoreWiring core;
     private final StorageWiring storage;

@@ -26,9 +26,9 @@ public final class NodeServer implements AutoCloseable {
     /**
      * Starts a node.
      *
-     * @param fatal called when this process must end, with why
-     * @throws IOException with what happened, to which thing, and what to do next
-     * @throws ConfigException when what the configuration names is not there
+     * @param onFatal receives the reason why this process must exit
+     * @throws IOException with a message meant for the operator
+     * @throws ConfigException if something that the configuration references is missing
      */
     public static NodeServer start(NodeConfig config, Timing timing, Consumer<String> fatal)
             throws IOException, ConfigException {
@@ -55,7 +55,7 @@ public final class NodeServer implements AutoCloseable {
         ServiceWiring services = new ServiceWiring(parts, core, storage, jobs, site, wholeApi);
         lateServices.bind(services);
 
-        core.backoff.stir(); // opening a large store is no idle time
+        core.backoff.stir(); // time spent opening a large store does not count as idle
         site.start(parts, core);
         storage.startShipping(site.controller);
         parts.own(services.alerts).start(site.controller, services.collector);
@@ -73,7 +73,7 @@ public final class NodeServer implements AutoCloseable {
         ended.await();
     }
 
-    /** What this node knows to be revoked; tests of one that has no leader call it current. */
+    /** Exposed for tests, which mark the list as current on a node that has no leader. */
     RevocationList revocations() {
         return core.revocations;
     }

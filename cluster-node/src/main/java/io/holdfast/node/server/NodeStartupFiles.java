@@ -45,7 +45,7 @@ final class NodeStartupFiles {
         this.config = config;
     }
 
-    /** The durable role. A data folder that is closed or not mounted is not lost, and must not be readmitted. */
+    /** Reads the persisted role. An unreadable or unmounted data folder is not lost, so its node must not be readmitted. */
     SiteRoleFile role() throws IOException, ConfigException {
         Path data = config.data();
         Optional<String> denied = UnreadableFileExplainer.denied(data);

@@ -27,7 +27,7 @@ final class OwnerWiring implements AutoCloseable {
     private static final Duration BUSY = Duration.ofSeconds(5);
     private static final Duration CALM = Duration.ofSeconds(50);
 
-    /** Verdicts are checked so many at once, with this pause: about half of one processor. */
+    /** With {@link #VERDICT_BATCH_DELAY}, limits verdict checking to about half a CPU. */
     private static final int AT_ONCE = 100;
 
     private static final Duration PAUSE = Duration.ofMillis(300);
@@ -46,7 +46,7 @@ final class OwnerWiring implements AutoCloseable {
             SiteStateMachineDriver controller,
             InstantSource clock)
             throws IOException {
-        // A witness has no key of the cluster, serves no portal, and never leads.
+        // A witness has no cluster key, serves no portal, and never leads.
         SealingKey seal =
                 config.site() == Site.WITNESS
                         ? SealingKey.random(new SecureRandom())

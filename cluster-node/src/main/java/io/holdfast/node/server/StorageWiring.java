@@ -37,7 +37,7 @@ final class StorageWiring {
     final Optional<FolderChunkStore> folder;
     final Optional<ChunkStore> store;
 
-    /** The certificate of role storage. */
+    /** The node's TLS identity for the storage role. */
     final Optional<TlsMaterial> tls;
 
     final StoreReplicationService shipping;
@@ -149,7 +149,7 @@ final class StorageWiring {
         return repair.map(StoreRepairService::report).orElse(ShipReport.NONE);
     }
 
-    /** What the node tells others of its store's clients. Asks the store nothing: that may be waiting for its disk. */
+    /** Returns the clients' upload status for the health report. Does not call the store, which may be blocked on its disk. */
     Optional<HostHealthReport.Intake> intake(DiskSpaceMonitor disks) {
         return budgets.flatMap(clients ->
                 disks.diskOf(config.data().resolve("store"))
@@ -160,7 +160,6 @@ final class StorageWiring {
                                         clients.most())));
     }
 
-    /** The facts for the health checks. */
     Stream<Fact> facts() {
         return Stream.concat(
                 copying.get().stream(),

@@ -40,7 +40,7 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
         this.config = config;
     }
 
-    /** @param beans as {@link ConsoleApp#start} wants them, but for those that follow from the configuration */
+    /** @param beans the beans for {@link ConsoleApp#start}, except those derived from the configuration */
     void start(String cluster, TlsMaterial tls, Object... beans) {
         server =
                 CompletableFuture.supplyAsync(
@@ -48,7 +48,7 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
                         Thread.ofPlatform().name("console-start")::start);
     }
 
-    /** What has gone wrong when it started. */
+    /** Returns a health fact if the console had a problem at startup. */
     Stream<Fact> facts() {
         return trouble.stream();
     }
@@ -58,7 +58,7 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
         trouble = Optional.of(new Fact.Console(config.node(), true, why));
     }
 
-    /** Where a node's process reaches its own REST API. */
+    /** Returns the address at which a node reaches its own REST API. */
     static Endpoint ownRest(NodeConfig config) throws IOException {
         String host = BindAddressChooser.host(config.listen().host());
         return Endpoint.of(

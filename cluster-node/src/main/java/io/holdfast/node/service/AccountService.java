@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * and revoked while a site is down. Thread-safe.
  */
 public final class AccountService implements PeopleApi, AccountStore {
-    /** Each takes about 3 kB of every node's memory. */
+    /** Each account takes about 3 kB of memory on every node. */
     private static final int MOST_ACCOUNTS = 12_000;
 
     private static final Set<String> OWN_FIELDS =
@@ -52,7 +52,6 @@ public final class AccountService implements PeopleApi, AccountStore {
     private final String nodesKey;
     private final InstantSource clock;
 
-    /** @param identity the node's folder of keys */
     public AccountService(
             LeaderRouter router,
             ClusterStateStore log,

@@ -22,7 +22,7 @@ public final class AddressChainCheck {
 
     private AddressChainCheck() {}
 
-    /** Refuses a change that makes a new chain. One that exists blocks no other write. */
+    /** Refuses a change that creates a new chain. An existing chain does not block other writes. */
     static Optional<ForecastView.Refusal> refusal(ClusterState before, ClusterState after) {
         List<Endpoint> existing = chained(before);
         return chained(after).stream()
@@ -37,7 +37,11 @@ public final class AddressChainCheck {
                                 "Use each address either at local or at DR; see: " + LIST));
     }
 
-    /** The same for one write. @throws ApiException REFUSED */
+    /**
+     * Checks that writing the resource creates no new chain.
+     *
+     * @throws ApiException REFUSED if it does
+     */
     static void require(ClusterState state, Resource resource) {
         if (resource.type() != Resource.Type.REPLICATION
                 && !resource.info().containsKey("drAddress")) {
@@ -57,7 +61,7 @@ public final class AddressChainCheck {
                 });
     }
 
-    /** Names the chains that exist. */
+    /** Returns a health fact for each existing chain. */
     public static Stream<HealthChecks.Fact> facts(ClusterState state) {
         return chained(state).stream()
                 .map(address ->

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks that no two clients' agents listen at the same address. A retired client's is free. */
+/** Checks that no two clients' agents listen at the same address. A retired client's address may be reused. */
 final class AgentAddressCheck {
     static final String NEXT =
             "Give each agent an address of its own, or retire the other client; see: holdfast"
@@ -43,9 +43,9 @@ final class AgentAddressCheck {
     }
 
     /**
-     * The other client that has an address which a client is given; empty when all are its own.
+     * Describes a conflict between the client's new addresses and those in use, if there is one.
      *
-     * @param old the client before it: what it had already, it keeps
+     * @param old the client's previous version, whose addresses it may keep
      */
     Optional<String> taken(Optional<Resource> old, Resource client) {
         Set<String> kept = old.map(AgentAddressCheck::of).orElse(Set.of());

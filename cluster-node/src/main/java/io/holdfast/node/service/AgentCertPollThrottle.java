@@ -7,13 +7,13 @@ import java.util.function.Predicate;
 
 /**
  * Decides which agents to ask for their certificates now. Each poll costs a handshake, and ten thousand due agents (after a
- * restart, or when they are offline) would saturate a node. So it polls {@value #PER_SECOND} per second in rotation, with an
- * initial burst of {@value #AT_FIRST}. Thread-safe.
+ * restart, or when they are offline) would saturate a node. So it polls {@value #POLLS_PER_SECOND} per second in rotation, with an
+ * initial burst of {@value #MAX_BURST}. Thread-safe.
  */
 final class AgentCertPollThrottle {
     static final int PER_SECOND = 10;
 
-    /** The most that are saved up, and the most that are in progress: a silent machine holds one for seconds. */
+    /** Limits both the burst and the polls in progress, since an unresponsive machine occupies a poll for seconds. */
     static final int AT_FIRST = 100;
 
     private static final long EACH_NANOS = TimeUnit.SECONDS.toNanos(1) / PER_SECOND;
@@ -23,10 +23,10 @@ final class AgentCertPollThrottle {
     private long lastNanos;
     private int underWay;
 
-    /** The place in the list at which the next look begins. */
+    /** The list index at which the next scan starts. */
     private int place;
 
-    /** Those that begin now. Each is to be {@link #ended}. */
+    /** Returns the items to poll now. Call {@link #release} when each poll ends. */
     synchronized <T> List<T> next(List<T> all, Predicate<T> isDue, long nowNanos) {
         if (hasBegun) {
             savedNanos = Math.min(AT_FIRST * EACH_NANOS, savedNanos + nowNanos - lastNanos);

@@ -59,7 +59,7 @@ public final class AgentCredentialUpdater {
     private final Supplier<ClusterState> state;
     private final InstantSource clock;
 
-    /** @param certificate the agent's, if it is valid now */
+    /** @param certificate the agent's certificate, if it is currently valid */
     record Result(Optional<X509Certificate> certificate, Optional<String> problem) {}
 
     public AgentCredentialUpdater(
@@ -188,7 +188,10 @@ public final class AgentCredentialUpdater {
                         chain.getFirst().getNotAfter().toInstant());
     }
 
-    /** Whether less than this part of the configured lifetime is left. A certificate's own start is that of its key. */
+    /**
+     * Whether less than this fraction of the configured lifetime is left. The certificate's start date is unusable here: it is
+     * the key's.
+     */
     boolean endsWithin(double part, Instant expiry) {
         return clock.instant().plusMillis((long) (lifetime.toMillis() * part)).isAfter(expiry);
     }

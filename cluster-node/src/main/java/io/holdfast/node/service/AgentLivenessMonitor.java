@@ -35,14 +35,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Detects dead agents between backups: a node of the active site probes their ports. A probe is a plain TCP connect, since a
  * handshake costs fifty times as much. It does not authenticate the listener, so it only drives warnings. A round makes at most
- * twice {@value #KNOCKS} probes. Thread-safe.
+ * twice {@value #PROBE_BATCH_SIZE} probes. Thread-safe.
  */
 public final class AgentLivenessMonitor implements AutoCloseable {
     static final int KNOCKS = 50;
 
     private static final Logger LOG = LoggerFactory.getLogger(AgentLivenessMonitor.class);
 
-    /** New agents are tried more often: somebody is installing them, and watches the status. */
+    /** New agents are probed more often, because the person installing them is watching the status. */
     private static final Duration NEW_AGENTS = Duration.ofSeconds(3);
 
     private static final Duration NEW_FOR = Duration.ofHours(1);
@@ -60,7 +60,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
 
     private final OwnedThreads thread = new OwnedThreads();
 
-    /** The place of the client whose turn is next. */
+    /** Index of the next client to probe. */
     private int next;
 
     AgentLivenessMonitor(
@@ -74,7 +74,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** That of a node at a site, running. */
+    /** Creates and starts the monitor for a node of the given site. */
     public static AgentLivenessMonitor start(
             Site site, Supplier<ClusterState> record, Timing timing) {
         AgentLivenessMonitor watch =
@@ -126,7 +126,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         knockAt(due, state);
     }
 
-    /** Tries the agents of clients that were added lately and never reached. For the thread of {@link #round}. */
+    /** Probes the agents of recently added clients that were never reached. Call only on the thread of {@link #probeAgents}. */
     void tryNewAgents() {
         ClusterState state = record.get();
         if (state.isSeeded() && state.epoch().site() == site) {
@@ -188,12 +188,12 @@ public final class AgentLivenessMonitor implements AutoCloseable {
                 .flatMap(client -> lookup.at(client.view().address(), site));
     }
 
-    /** Of the agents that were silent more than once, and have made no backup since; by name. */
+    /** Returns a health fact, sorted by name, for each agent that has missed more than one probe and made no backup since. */
     public Stream<Fact> facts() {
         return facts(StateQueries.in(record.get()));
     }
 
-    /** The same of the clients that a record lists. */
+    /** Like {@link #healthFacts()}, limited to the clients that {@code queries} lists. */
     public Stream<Fact> facts(StateQueries lookup) {
         if (silent.isEmpty()) {
             return Stream.empty();

@@ -48,7 +48,7 @@ public final class AlertService implements AutoCloseable {
     private final AlertDispatcher dispatcher;
 
     /**
-     * @param key of this node's certificate
+     * @param key the private key of this node's certificate
      * @param api the source of reports, which is assembled after this service has started
      */
     public AlertService(
@@ -72,7 +72,7 @@ public final class AlertService implements AutoCloseable {
                         timing);
     }
 
-    /** Begins to look. */
+    /** Starts the periodic health checks. */
     public void start(SiteStateMachineDriver controller, HealthCollector collector) {
         threads.execute(() -> {
             long began = System.nanoTime();
@@ -80,7 +80,7 @@ public final class AlertService implements AutoCloseable {
                 try {
                     controller.tempo().rest(BUSY, CALM);
                     if (controller.state().config().leaves()) {
-                        continue; // it knows no more how the cluster stands
+                        continue; // a node that is being removed has an outdated view of the cluster
                     }
                     dispatcher.round(
                             log.state(),
@@ -119,7 +119,7 @@ public final class AlertService implements AutoCloseable {
                 silent.add(node);
             }
         }
-        // Asked before and after: some needs are known to a leader alone.
+        // Check leadership before and after, because only the leader knows some findings.
         HealthSnapshot.Leader leader =
                 led && controller.serves()
                         ? HealthSnapshot.Leader.SELF
@@ -129,7 +129,6 @@ public final class AlertService implements AutoCloseable {
         return new HealthSnapshot(state, needs, leader, silent, peers);
     }
 
-    /** The alerts that this node cannot send. */
     public List<HostHealthReport.UnsentAlert> mute() {
         return dispatcher.mute();
     }

@@ -27,7 +27,7 @@ record BackupMarkService(RaftClusterStateStore log, PieceService pieces) {
         return new Marking(id, mark.word(), request.reason());
     }
 
-    /** Needs no catalog: a suspect backup must be judged also after it has expired. */
+    /** Replaces an existing mark without using the catalog, so that a suspect backup can be resolved after it has expired. */
     private Optional<BackupMarks> replacing(UUID id, boolean good) {
         return BackupMarks.all(log.state())
                 .flatMap(marks ->

@@ -22,10 +22,10 @@ import java.util.concurrent.TimeUnit;
 final class BoundedFileListing {
     static final int MAX_ENTRIES = 50_000;
 
-    /** Of all paths as they are spelled, which may be four times their bytes. */
+    /** Limit on the total length of the escaped paths, which may be four times their size in bytes. */
     private static final long MAX_CHARS = 4 << 20;
 
-    /** No file system has longer names. A page has each name several times, and escaped. */
+    /** No file system allows longer names, and a web page repeats each name several times, escaped. */
     private static final int MAX_NAME_BYTES = 1024;
 
     private static final Set<String> TYPES =
@@ -33,9 +33,9 @@ final class BoundedFileListing {
 
     private BoundedFileListing() {}
 
-    /** Reads no further than it needs to; when more is left, an entry of type {@code more} says so. */
+    /** Reads entries up to the limits. A truncated listing ends with an entry of type {@code more}. */
     static List<EntryView> of(Iterator<ListEntry> found, String folder, boolean recursive) {
-        // Whatever is longer than the folder that was asked for counts as a name.
+        // Everything after the requested folder's path counts toward the name's length.
         int mostAbove =
                 recursive ? Integer.MAX_VALUE : folder.getBytes(StandardCharsets.UTF_8).length + 1;
         List<EntryView> entries = new ArrayList<>();

@@ -117,7 +117,7 @@ final class BrowseService implements BrowseApi {
         return path.substring(root.length());
     }
 
-    /** Reads no more than an honest agent sends. */
+    /** Reads one page, and no more replies than a well-behaved agent sends. */
     private static ChangeList page(Iterator<CompareReply> replies, String top) {
         List<PathChange> changes = new ArrayList<>();
         List<ChangeTotal> totals = new ArrayList<>();
@@ -249,7 +249,7 @@ final class BrowseService implements BrowseApi {
                 .endpoint();
     }
 
-    /** Where the agent reads a backup, with its ticket. */
+    /** Returns the location and ticket with which the agent reads a backup. */
     private FindStore access(StateQueries lookup, Client client, CatalogRow row) {
         Identifier input =
                 lookup.physicalToRead(

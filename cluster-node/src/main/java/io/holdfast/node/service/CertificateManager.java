@@ -94,7 +94,7 @@ public final class CertificateManager implements AutoCloseable {
     private final Semaphore dialling = new Semaphore(AT_ONCE);
     private final AgentCertPollThrottle pace = new AgentCertPollThrottle();
 
-    /** Of the revocations, in the round before. */
+    /** Digest of the revocation list in the previous round. */
     private String digestBefore;
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -102,13 +102,13 @@ public final class CertificateManager implements AutoCloseable {
     private record Endings(Instant at, List<HostHealthReport.ExpiringCertificate> all) {}
 
     /**
-     * An agent as it was seen last.
+     * The result of the last poll of an agent.
      *
-     * @param life of its certificate; absent while it has shown no good one
-     * @param digest of what it was told: see {@link #news}
-     * @param busy whether it is being asked now
-     * @param nextNanos when it is asked again, unless there is news
-     * @param isReached whether it answered the last time, with a good certificate
+     * @param validity null until the agent has presented a valid certificate
+     * @param digest the {@link #updateDigest} of the last delivery
+     * @param busy whether a poll is in progress
+     * @param nextNanos when to poll again, unless there is an update to deliver
+     * @param isReached whether the last poll returned a valid certificate
      */
     private record Seen(
             @Nullable Validity life,
@@ -118,7 +118,7 @@ public final class CertificateManager implements AutoCloseable {
             @Nullable String problem,
             boolean isReached) {}
 
-    /** All that is kept of an agent's certificate: parsed, those of 10,000 clients take 50 MB. */
+    /** Only the dates of an agent's certificate are kept: 10,000 parsed certificates take 50 MB. */
     private record Validity(Instant begins, Instant until) {
         static Validity of(X509Certificate agent) {
             return new Validity(agent.getNotBefore().toInstant(), agent.getNotAfter().toInstant());
@@ -126,12 +126,9 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     /**
-     * With what this node has.
-     *
-     * @param others its certificates of other roles
-     * @param record what is applied here
-     * @param submit writes a command of an operation, or throws
-     * @param role what its site is now
+     * @param otherIdentities this node's certificates for its other roles
+     * @param submit writes a command under an operation id, or throws
+     * @param role supplies the current role of this node's site
      */
     public CertificateManager(
             NodeConfig config,
@@ -176,7 +173,7 @@ public final class CertificateManager implements AutoCloseable {
         }
     }
 
-    /** Learns what was revoked, and asks the agents that it is time to ask. */
+    /** Applies new revocations, and polls the agents that are due. */
     private void round() throws IOException {
         ClusterState state = record.get();
         if (!state.isSeeded()) {
@@ -208,7 +205,7 @@ public final class CertificateManager implements AutoCloseable {
         if (seen.size() > clients.size()) {
             seen.keySet().removeIf(id -> state.resource(id).isEmpty());
         }
-        // A revocation waits for no pace.
+        // Revocations bypass the throttle.
         for (VersionedResource client : clients) {
             Seen last = seen.get(client.resource().id());
             if ((last == null
@@ -234,7 +231,7 @@ public final class CertificateManager implements AutoCloseable {
         }
     }
 
-    /** Changes when there is something new to tell a client's agent. */
+    /** Returns a value that changes whenever there is a revocation or domain move to deliver to the client's agent. */
     private static String news(String revocationsDigest, Resource client) {
         String move = client.optional().get(DedupDomainMoveFields.MOVE);
         return move == null || DedupDomainMoveFields.isPending(client)
@@ -242,8 +239,8 @@ public final class CertificateManager implements AutoCloseable {
                 : revocationsDigest + " " + move.hashCode();
     }
 
-    /** Since the round before; true in the first one. */
-    @SuppressWarnings("ReferenceEquality") // the very same list while none changes
+    /** Whether a client was removed since the previous round. True in the first round. */
+    @SuppressWarnings("ReferenceEquality") // the list instance is reused until a client changes
     private boolean hasOneGone(List<VersionedResource> clients) {
         List<VersionedResource> before = clientsBefore;
         clientsBefore = clients;
@@ -257,7 +254,7 @@ public final class CertificateManager implements AutoCloseable {
     private boolean isClient(String id) {
         ClusterState state = record.get();
         try {
-            // A node that changes its lineage has no record for a moment.
+            // The cluster state is briefly empty while a node changes its lineage.
             return !state.isSeeded() || state.resource(UUID.fromString(id)).isPresent();
         } catch (IllegalArgumentException e) {
             return id.equals(AgentCertIssuer.PROBE);
@@ -331,7 +328,10 @@ public final class CertificateManager implements AutoCloseable {
                 false);
     }
 
-    /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device, a roaming client or a survivor. */
+    /**
+     * Returns the site whose enrolled key identifies the agent. That is this node's site, except that an active DR site also
+     * manages the only agent of a device, roaming client or survivor.
+     */
     private Site keySite(Resource client) {
         StateQueries lookup = StateQueries.in(record.get());
         return config.site() == Site.DR
@@ -358,7 +358,7 @@ public final class CertificateManager implements AutoCloseable {
                 result.certificate().isPresent());
     }
 
-    // ---------------------------------------------------------------- asked from outside
+    // API calls
 
     /** Certifies an agent's recorded key. */
     String certify(CertificateApi.AgentToCertify agent) {
@@ -394,7 +394,7 @@ public final class CertificateManager implements AutoCloseable {
         return KeyringSlots.isSigned(key, tls.root(), revocations);
     }
 
-    /** Takes those that are for this node. @return whose */
+    /** Installs the renewed certificates that belong to this node, and returns their subjects. */
     List<String> renew(CertificateApi.Renewals renewals) {
         List<String> renewed = new ArrayList<>();
         for (String pem : renewals.chains()) {
@@ -429,7 +429,7 @@ public final class CertificateManager implements AutoCloseable {
         return renewed;
     }
 
-    /** Writes a revocation into the cluster state, and obeys it. */
+    /** Writes a revocation to the cluster state, and applies it on this node at once. */
     ResourceView revoke(CertificateApi.Revoke request, UUID id) {
         Revocation revocation;
         try {
@@ -459,7 +459,8 @@ public final class CertificateManager implements AutoCloseable {
                                 request.who() == null ? "operator" : request.who(),
                                 request.reason() == null ? "" : request.reason())
                         .toResource(id);
-        // A revocation is named by its second: one that is repeated within it is there already.
+        // Names have one-second resolution, so a revocation repeated within a second already
+        // exists.
         Optional<Resource> same =
                 record.get()
                         .resource(Resource.Type.REVOCATION, resource.name())
@@ -487,9 +488,9 @@ public final class CertificateManager implements AutoCloseable {
         return ResourceView.of(same.orElse(resource), 1);
     }
 
-    // ---------------------------------------------------------------- shown
+    // Views
 
-    /** What this node knows by itself. */
+    /** Returns the certificates that this node knows of without querying other nodes. */
     public List<CertificateView> known() {
         List<CertificateView> all = new ArrayList<>();
         own.forEach((subject, t) -> all.add(view(subject, subject, t.chain(), true)));
@@ -560,7 +561,7 @@ public final class CertificateManager implements AutoCloseable {
                 name,
                 config.node(),
                 moment(life.until()),
-                // Renewed when a third is left: something stands in the way.
+                // Renewal starts with a third left, so reaching a quarter means that it is failing.
                 updater.endsWithin(0.25, life.until()),
                 last.problem(),
                 null);
@@ -582,7 +583,7 @@ public final class CertificateManager implements AutoCloseable {
                 renewable ? Pem.text(chain) : null);
     }
 
-    /** What stands for the certificates of a node that does not answer. */
+    /** Returns a placeholder for the certificates of an unreachable node. */
     static CertificateView unanswered(NodeAddress node) {
         String identity = PeerIdentity.NODE + "/" + node.id();
         return new CertificateView(
@@ -593,7 +594,7 @@ public final class CertificateManager implements AutoCloseable {
         return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, at));
     }
 
-    /** Those that a person should do something about; looked for once in a minute. */
+    /** Returns the certificates that expire soon and need attention. Cached for a minute. */
     public List<HostHealthReport.ExpiringCertificate> ending() {
         Endings last = endings;
         Instant now = clock.instant();

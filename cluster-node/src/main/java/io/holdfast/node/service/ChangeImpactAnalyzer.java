@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
 final class ChangeImpactAnalyzer {
     private ChangeImpactAnalyzer() {}
 
-    /** A copy of the cluster state that takes commands as the cluster state would. */
+    /** Applies commands to a private copy of the cluster state. */
     static final class DryRun {
         private final long nowMicros;
         private ClusterState state;
@@ -63,7 +63,7 @@ final class ChangeImpactAnalyzer {
         }
     }
 
-    /** By client, the pieces that expire after a change, at one site at least, and did not there before. */
+    /** Returns, per client, the backups that the change newly expires at one or both sites. */
     static List<ForecastView.Ending> ending(
             List<RetentionView.Piece> before, List<RetentionView.Piece> after) {
         Map<UUID, Set<String>> known = new HashMap<>();
@@ -99,14 +99,14 @@ final class ChangeImpactAnalyzer {
                 .collect(Collectors.toCollection(HashSet::new));
     }
 
-    /** Names of the clients that a schedule backs up before a change, and none after it. */
+    /** Returns the names of the clients that are no longer scheduled after the change. */
     static List<String> stopped(StateQueries before, StateQueries after) {
         Set<String> stopped = new TreeSet<>(BackupFreshness.names(before));
         stopped.removeAll(BackupFreshness.names(after));
         return List.copyOf(stopped);
     }
 
-    /** Sources that clients have before a change, and that are in none of theirs after it. */
+    /** Returns the sources that their clients no longer back up after the change. */
     static List<String> dropped(StateQueries before, StateQueries after) {
         List<String> dropped = new ArrayList<>();
         for (StateQueries.Client client : before.clients()) {
@@ -124,7 +124,7 @@ final class ChangeImpactAnalyzer {
         return dropped;
     }
 
-    /** Endpoints in use that DR can dial before a change, and not after it. */
+    /** Returns the endpoints in use that DR can no longer reach after the change. */
     static List<String> unreachable(StateQueries before, StateQueries after) {
         return ApiViewFactory.unmapped(after, Site.DR).stream()
                 .map(IdentifierView::logical)
@@ -134,7 +134,7 @@ final class ChangeImpactAnalyzer {
                 .toList();
     }
 
-    /** A sentence when clients get a lock, or lose their quota under one: nobody can delete their flood in time. */
+    /** Warns about clients that end up with a retention lock but no quota: nobody could delete a flood of their backups. */
     static Optional<String> unbounded(StateQueries before, StateQueries after) {
         List<String> names =
                 after.clients().stream()
@@ -161,7 +161,7 @@ final class ChangeImpactAnalyzer {
                 && ClientUploadQuota.limit(record, client).isEmpty();
     }
 
-    /** Policies that lock for longer than before, with their locks. */
+    /** Describes the policies whose retention lock becomes longer. */
     static List<String> locked(StateQueries before, StateQueries after) {
         return after.state().resources(Resource.Type.POLICY).stream()
                 .map(r -> PolicyResource.of(r.resource()))

@@ -16,18 +16,17 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Records a client's earlier names, and keeps them from other clients: its old backups carry them, and whoever reads a store without a
- * cluster goes by those. One instance serves one request. Not thread-safe.
+ * Records a client's former names and reserves them, because its old backups carry those names and offline readers of a store
+ * rely on them. One instance serves one request. Not thread-safe.
  */
 final class ClientRenames {
     private final ClusterState state;
 
-    /** By each earlier name, the client that had it. */
     private final Supplier<Map<String, Resource>> reserved;
 
     ClientRenames(ClusterState state) {
         this.state = state;
-        // Lazily, because most writes name no new client, and this reads all of them.
+        // Lazy, because this scans all clients and most writes introduce no new name.
         reserved =
                 Suppliers.memoize(() -> {
                     Map<String, Resource> names = new HashMap<>();
@@ -41,7 +40,11 @@ final class ClientRenames {
         ClientNames.former(client).forEach(name -> names.put(name, client));
     }
 
-    /** Returns a resource as it is to be written. @throws ApiException REFUSED when a client cannot have its name now */
+    /**
+     * Returns the resource to write, with a client's former names updated.
+     *
+     * @throws ApiException REFUSED if the client cannot take the name now
+     */
     Resource checked(Resource next) {
         if (next.type() != Resource.Type.CLIENT) {
             return next;

@@ -13,7 +13,7 @@ import io.holdfast.standard.Site;
 import java.time.InstantSource;
 import java.util.List;
 
-/** Puts a machine into service at an operator's word, on the leader. Thread-safe. */
+/** Records an operator's confirmation that a machine is in service. Runs on the leader. Thread-safe. */
 record ConfirmationService(ClusterStateStore store, InstantSource clock) {
     Confirmation confirm(Confirmation request) {
         ClusterState state = store.state();

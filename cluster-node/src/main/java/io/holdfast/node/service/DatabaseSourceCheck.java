@@ -10,8 +10,8 @@ final class DatabaseSourceCheck {
     private DatabaseSourceCheck() {}
 
     /**
-     * @param before the sources that the client has, which do not stand in the way of another change
-     * @param packaged the methods that come as packages, which take what names they like
+     * @param existingSources not checked, so that they never block another change
+     * @param packagedMethods the methods installed as packages, which accept any source name
      */
     static void require(
             String client, List<String> sources, List<String> before, List<String> packaged) {

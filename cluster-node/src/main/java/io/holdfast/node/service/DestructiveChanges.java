@@ -41,12 +41,12 @@ import java.util.stream.Stream;
 public final class DestructiveChanges {
     private static final int NAMED = 10;
 
-    /** Schedules are compared from one fixed day on, so that the verdict is the same when somebody approves. */
+    /** Schedules are compared from a fixed date, so that the result is the same at approval time. */
     private static final Instant SOME_DAY = Instant.parse("2024-01-01T00:00:00Z");
 
     private static final int DAYS = 400;
 
-    /** What rules many clients at once. */
+    /** Resource types that affect many clients at once. */
     private static final Set<Resource.Type> PLANS =
             Set.of(Resource.Type.GROUP, Resource.Type.POLICY, Resource.Type.SCHEDULE);
 
@@ -54,7 +54,10 @@ public final class DestructiveChanges {
     private final StateQueries after;
     private final Map<String, Long> pauses;
 
-    /** The cluster state before and after each change of a plan: writes are made one by one, and who asks can make them break off. */
+    /**
+     * The states before and after each plan change. Writes are applied one by one, and the requester can make them stop
+     * partway.
+     */
     private final List<ClusterState> between;
 
     private DestructiveChanges(
@@ -69,9 +72,9 @@ public final class DestructiveChanges {
     }
 
     /**
-     * Of some changes, whichever versions they expect. One that the cluster state would refuse does none.
+     * Analyzes the changes, ignoring their expected versions. A change that the cluster state would refuse has no effect.
      *
-     * @throws ApiException USAGE when one cannot be read, or is written twice
+     * @throws ApiException USAGE if a resource is malformed or written twice
      */
     public static DestructiveChanges of(ClusterState now, Requests.Changes changes) {
         ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, SOME_DAY);
@@ -116,7 +119,7 @@ public final class DestructiveChanges {
                 StateQueries.in(now), StateQueries.in(trial.state()), between, new HashMap<>());
     }
 
-    /** This, and the same up to each place where it may break off. */
+    /** Returns this analysis, and one for each point at which the writes could stop. */
     private Stream<DestructiveChanges> stages() {
         return Stream.concat(
                 Stream.of(this),
@@ -126,7 +129,7 @@ public final class DestructiveChanges {
                                         before, StateQueries.in(state), List.of(), pauses)));
     }
 
-    /** The clients whose backups may end sooner. */
+    /** Returns the clients whose backups may expire sooner. */
     public List<Client> keptShorter() {
         return stages().flatMap(stage -> before.clients().stream().filter(stage::isKeptShorter))
                 .distinct()
@@ -165,13 +168,13 @@ public final class DestructiveChanges {
         return lines;
     }
 
-    /** The first of some names, and how many follow. */
+    /** Joins the first few names, and says how many were omitted. */
     public static String some(List<String> names) {
         return String.join(", ", names.subList(0, Math.min(NAMED, names.size())))
                 + (names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "");
     }
 
-    /** Each kind of harm with each client's name. */
+    /** Returns pairs of a harm and the name of the affected client. */
     private Stream<Map.Entry<String, String>> ofClients() {
         return before.clients().stream()
                 .flatMap(was ->
@@ -225,13 +228,13 @@ public final class DestructiveChanges {
         return found;
     }
 
-    /** Whether a bound is higher, or gone. */
+    /** Whether a limit was raised or removed. */
     private static <T extends Comparable<T>> boolean isRaised(Optional<T> was, Optional<T> now) {
         return was.isPresent() && (now.isEmpty() || now.get().compareTo(was.get()) > 0);
     }
 
     private static boolean leavesOutMore(BackupRules was, BackupRules now) {
-        // The order of patterns counts: only leaving some away is surely harmless.
+        // Pattern order matters, so only removing exclusions is certain to be harmless.
         List<String> kept =
                 was.exclude().stream()
                         .filter(p -> p.startsWith("!") || now.exclude().contains(p))
@@ -259,7 +262,7 @@ public final class DestructiveChanges {
                         || ScheduleResource.of(now).isTighterThan(ScheduleResource.of(was)));
     }
 
-    /** The longest time without a start, in hours, within more than a year. */
+    /** Returns the schedule's longest gap between runs, over more than a year. */
     private long pauses(Resource schedule) {
         CronSchedule cron = ScheduleResource.of(schedule).cron();
         return pauses.computeIfAbsent(
@@ -280,7 +283,7 @@ public final class DestructiveChanges {
                 });
     }
 
-    /** The vendors and methods of which something else is said. The same statement may be signed again. */
+    /** Returns the vendors and methods whose signed statement changes. Re-signing the same statement does not count. */
     private List<String> signed() {
         return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
                 .flatMap(type -> after.state().resources(type).stream())

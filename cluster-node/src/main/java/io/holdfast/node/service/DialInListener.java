@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 public final class DialInListener implements ProxyDetector, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DialInListener.class);
 
-    /** Several times the longest pause of an agent between two attempts. */
+    /** Several times an agent's maximum reconnect delay. */
     private static final Duration REFUSAL_SHOWN = Duration.ofMinutes(2);
 
     private static final String WRONG_KEY =
@@ -85,7 +85,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         this.alarms = alarms;
     }
 
-    /** For a node that can lead. */
+    /** Starts the listener. Only for nodes that can become leader. */
     public synchronized void start(IdleBackoff backoff) {
         tls.reachesAgentsBy(this);
         thread = Thread.ofVirtual().name("dial-in").start(() -> run(backoff));
@@ -173,7 +173,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         if (client.isEmpty()) {
             return Optional.of("Node " + node + " does not know this client as a roaming one");
         }
-        // Otherwise a machine and its replacement would keep taking each other's place.
+        // Otherwise a machine and its replacement would keep displacing each other's connection.
         if (enrolledSince(client.get(), key).isEmpty()) {
             wrongKeyAt.put(client.get().id(), System.nanoTime());
             return Optional.of("Another machine was enrolled as this client");
@@ -182,7 +182,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         return Optional.empty();
     }
 
-    /** Why a roaming client's agent cannot attach; empty if it is connected or just away. */
+    /** Returns why a roaming client's agent is refused, or empty if it is connected or merely offline. */
     private Optional<String> whyRefused(String id) {
         return roamingClient(id)
                 .flatMap(client ->
@@ -214,7 +214,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         }
         StateQueries lookup = StateQueries.in(record.get());
         ClientResource client = lookup.client(job.client().toString()).view();
-        // Its stand-in does not dial in.
+        // The client's stand-in does not dial in, so its jobs are unaffected.
         if (JobPlanner.agentOf(lookup, job).equals(client.address())) {
             Need need = refused(client.name(), why.get());
             throw new ApiException(
@@ -250,7 +250,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
                 .orElse(null);
     }
 
-    /** The same view, saying of a roaming client whether it is connected. */
+    /** Adds a roaming client's connection status to its view. */
     public ClientView described(ClientView view) {
         return StateQueries.in(record.get())
                 .client(view.id())
@@ -262,7 +262,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
                 .orElse(view);
     }
 
-    /** What is wrong with the port, and the agents that are refused although nobody has revoked them. */
+    /** Returns health facts for a failure to listen, and for agents that are refused without having been revoked. */
     public Stream<Fact> facts() {
         Stream<Need> port =
                 Stream.of(problem)

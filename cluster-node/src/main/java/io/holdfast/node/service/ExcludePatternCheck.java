@@ -41,9 +41,9 @@ final class ExcludePatternCheck {
     private ExcludePatternCheck() {}
 
     /**
-     * Refuses such patterns, naming each.
+     * Refuses patterns in a foreign syntax, naming each.
      *
-     * @param before patterns that the client has already; they keep their meaning, and block no other change
+     * @param existing the client's current patterns, which are not checked so that they block no other change
      */
     static void require(String client, List<String> patterns, List<String> before) {
         List<String> found =
@@ -60,7 +60,7 @@ final class ExcludePatternCheck {
     }
 
     private static Optional<String> mistake(String pattern) {
-        // Escaped characters and character classes are meant as they are written.
+        // Escaped characters and character classes are deliberate, so mask them.
         String plain = pattern.replaceFirst("^!", "").replaceAll("\\\\.|\\[[^]]+]", "_");
         return MISTAKES.stream()
                 .filter(mistake -> mistake.form().matcher(plain).find())

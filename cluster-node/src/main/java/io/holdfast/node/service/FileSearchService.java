@@ -57,10 +57,10 @@ import java.util.stream.Stream;
  * catalog, a ticket and one call. Keeps no search state. Thread-safe; blocks.
  */
 public final class FileSearchService implements FindApi {
-    /** Of one search: each takes a connection for a minute, and jobs need theirs. */
+    /** Limit per search: each client holds a connection for a minute, and jobs need connections too. */
     private static final int MAX_CLIENTS = 2048;
 
-    /** After it no more agents are asked. */
+    /** No further agents are queried after this time. */
     private static final Duration WHOLE = Duration.ofSeconds(20);
 
     private static final Duration ONE_OF_MANY = Duration.ofSeconds(6);
@@ -69,14 +69,13 @@ public final class FileSearchService implements FindApi {
     /** Enough for a small client to index its backups before it answers. */
     private static final int INDEX_MILLIS = 1_000;
 
-    /** Agents that are asked at once, by all searches together. */
+    /** Limits concurrent agent calls across all searches. */
     private final Semaphore calls = new Semaphore(32, true);
 
     private final LeaderRouter router;
     private final RaftClusterStateStore log;
     private final NodeRpcClients peers;
 
-    /** A part of the node's API. */
     public FileSearchService(LeaderRouter router, RaftClusterStateStore log, NodeRpcClients peers) {
         this.router = router;
         this.log = log;
@@ -98,7 +97,7 @@ public final class FileSearchService implements FindApi {
                                 ? lookup.clients()
                                 : List.of(lookup.client(search.client())))
                         .stream()
-                                .filter(client -> !client.view().isDevice()) // it has no files
+                                .filter(client -> !client.view().isDevice()) // devices have no files
                                 .filter(client ->
                                         rights.may(
                                                 Permission.RESTORE,
@@ -139,7 +138,7 @@ public final class FileSearchService implements FindApi {
             Duration patience,
             SearchResultMerger found) {
         String name = client.view().name();
-        // Cancelled at the end, or the agent would send on, into our memory.
+        // Cancel the call at the end, or the agent would keep streaming into this node's memory.
         try (Context.CancellableContext call = Context.current().withCancellation()) {
             call.run(() -> ask(lookup, client, search, patience, found));
         } catch (StatusRuntimeException e) {
@@ -227,7 +226,7 @@ public final class FileSearchService implements FindApi {
         }
     }
 
-    /** The answer of an agent, once it has begun; empty when the agent is silent. */
+    /** Starts the search and waits for the first reply. Returns empty if the agent does not respond. */
     private Optional<Iterator<FindReply>> heard(
             Endpoint agent, Client client, FindOrder order, Duration patience) {
         Iterator<FindReply> replies = peers.agent(agent, client.id(), patience).find(order);
@@ -245,9 +244,9 @@ public final class FileSearchService implements FindApi {
     }
 
     /**
-     * Has a client's agent bring its index up to date, and waits some seconds for that.
+     * Has a client's agent update its search index, waiting a few seconds at most.
      *
-     * @throws RuntimeException when it or a catalog does not answer
+     * @throws RuntimeException if the agent or a catalog does not respond
      */
     public void index(Client client) {
         StateQueries lookup = StateQueries.in(log.state());
@@ -274,13 +273,16 @@ public final class FileSearchService implements FindApi {
                 .endpoint();
     }
 
-    /** Of backups, newest first: those down to the first one that is of all its client's sources. */
+    /** Given backups newest first, returns those up to and including the first that covers all of the client's sources. */
     static List<CatalogRow> asItWas(ClusterState state, List<CatalogRow> rows) {
         return BackupQuery.UNDATED.downToWhole(
                 rows, row -> BackupFactsReader.of(state, row.record()));
     }
 
-    /** What can be restored of a client, newest first; more than a ticket holds, where there is more. */
+    /**
+     * Returns a client's restorable backups, newest first. Fetches more than a ticket holds, so that callers can detect
+     * truncation.
+     */
     private List<CatalogRow> rows(
             StateQueries lookup, Client client, long untilMicros, Consumer<String> leftOut) {
         CatalogFilter own = CatalogFilter.all().ofClient(client.id());
@@ -309,7 +311,7 @@ public final class FileSearchService implements FindApi {
                 .toList();
     }
 
-    /** An order with one ticket for each storage that has some of these pieces. */
+    /** Builds an order with one ticket for each storage that holds any of these backups. */
     private FindOrder.Builder order(StateQueries lookup, Client client, Stream<CatalogRow> pieces) {
         Map<Endpoint, Identifier> inputs = new HashMap<>();
         Map<Identifier, List<ChunkId>> stores = new LinkedHashMap<>();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class ForwardedSwitchovers {
     private final Map<UUID, NodeApi> leaders = new ConcurrentHashMap<>();
 
-    /** Calls the leader, and knows until it has answered that it was asked. */
+    /** Runs the call, and remembers the operation's leader until it returns. */
     <T> T sendOn(@Nullable UUID operation, NodeApi leader, Supplier<T> call) {
         if (operation == null) {
             return call.get();
@@ -29,7 +29,7 @@ final class ForwardedSwitchovers {
         }
     }
 
-    /** What the node that was asked tells of the move; empty when it was not sent on. */
+    /** Returns the progress of a forwarded switchover, or empty if it was not forwarded. */
     Optional<MoveView> look(UUID operation) {
         return Optional.ofNullable(leaders.get(operation)).map(leader -> leader.move(operation));
     }

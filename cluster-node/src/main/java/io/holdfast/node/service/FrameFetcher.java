@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * backup. Sessions are kept for a while, because a new one may have to walk the whole manifest. Thread-safe.
  */
 final class FrameFetcher {
-    /** An answer ends with the frame that takes it past this size. */
+    /** A response ends with the frame that takes it past this size. */
     private static final int ANSWER_BYTES = 4 << 20;
 
     private static final Pattern IDS =
@@ -74,12 +74,12 @@ final class FrameFetcher {
         this.storages = storages;
     }
 
-    /** Ends a read from its sink. */
+    /** Thrown by the frame consumer to stop a read once the response is full. */
     private static final class Enough extends IOException {
         private static final long serialVersionUID = 1;
     }
 
-    /** @throws ApiException USAGE when the text is not such a list */
+    /** @throws ApiException USAGE if the text is not a comma-separated list of frame ids */
     static List<ChunkId> ids(String text) {
         if (!IDS.matcher(text).matches()) {
             throw new ApiException(
@@ -95,7 +95,7 @@ final class FrameFetcher {
                 .toList();
     }
 
-    /** A frame that the backup with this header does not reach counts as missing. */
+    /** Fetches frames of the backup with this header. Frames outside that backup count as missing. */
     PieceApi.FrameList fetch(Endpoint storage, ChunkId header, List<ChunkId> ids)
             throws RemoteException {
         Key key = new Key(storage, header);
@@ -162,8 +162,8 @@ final class FrameFetcher {
                             session.handle(),
                             ids,
                             (id, frame) -> {
-                                // A header leads to the key, so it is given only where that is
-                                // audited.
+                                // A header gives access to the backup's key, so only an audited
+                                // call may return it.
                                 if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
                                     throw new StoreException.Missing(
                                             "Frame " + id + " is the header of a backup");

@@ -27,7 +27,6 @@ public final class GroupRestoreService implements GroupRestoreApi {
     private final NodeRpcClients peers;
     private final InstantSource clock;
 
-    /** A part of the node's API. */
     public GroupRestoreService(
             LeaderRouter router,
             RaftClusterStateStore log,
@@ -39,7 +38,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
         this.clock = clock;
     }
 
-    // No ack policy stands in the way of these, as of no other restore: they may follow a disaster.
+    // Like all restores, these calls bypass the ack policy, since they may follow a disaster.
 
     @Override
     public Saved<GroupRestore> prepareGroupRestore(GroupPlan plan) {
@@ -49,7 +48,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
     private synchronized GroupRestore prepare(GroupPlan plan) {
         Optional<GroupRestoreRecord> known = GroupRestoreRecord.find(log.state(), plan.id());
         known.ifPresent(GroupRestoreService::requireOwn);
-        // A job that is whole stays as it is: a second person may be reading it.
+        // A fully prepared job is left unchanged, because an approver may be reviewing it.
         if (known.filter(job -> job.isWhole(log.state()) || job.state() != GroupState.PREPARED)
                 .isEmpty()) {
             StateQueries lookup = StateQueries.in(log.state());
@@ -119,7 +118,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
             try {
                 log.submit(job.write(GroupState.CANCELLING));
             } catch (ApiException e) {
-                // Refused where the job was taken up, or has ended, in the same moment.
+                // The write is refused if the job started or ended concurrently.
                 if (e.kind() != ApiException.Kind.REFUSED || tries >= TRIES) {
                     throw e;
                 }

@@ -63,8 +63,8 @@ public final class HealthCollector {
     private final InstantSource clock;
 
     /**
-     * @param machine this node's own
-     * @param sources what catalogs and stores have told this node
+     * @param hostHealth this node's own report
+     * @param sources the components that contribute further facts
      */
     public HealthCollector(
             String self,
@@ -93,12 +93,12 @@ public final class HealthCollector {
         this.clock = clock;
     }
 
-    /** What needs attention now, the most urgent kinds first. */
+    /** Returns the problems that need attention, most urgent first. */
     List<Need> needs() {
         return needs(alarms());
     }
 
-    /** The same for alerts, by which each node tells its own alarms. */
+    /** Like {@link #needs()}, with only this node's alarms, since each node sends the alerts for its own. */
     List<Need> needsWithOwnAlarms() {
         return needs(alarms.alarms());
     }
@@ -150,7 +150,7 @@ public final class HealthCollector {
         return HealthChecks.of(facts, now).stream().sorted(NeedSeverity.WORST_FIRST).toList();
     }
 
-    /** As alarms name them. */
+    /** Returns the alarm subjects of all device clients. */
     private static Set<String> devices(StateQueries lookup) {
         return lookup.clients().stream()
                 .filter(client -> client.view().isDevice())
@@ -158,7 +158,7 @@ public final class HealthCollector {
                 .collect(Collectors.toSet());
     }
 
-    /** Only the leader asks storages and catalogs; and of one on a silent node, the node is named. */
+    /** Only the leader queries storages and catalogs. If their node is unreachable, the node is reported instead. */
     private boolean isNews(Fact.Unanswered silent) {
         return controller.serves()
                 && watch.all().stream()
@@ -236,7 +236,7 @@ public final class HealthCollector {
                 .forEach(facts::add);
     }
 
-    /** In a group of both sites and a witness, those of the active site that do not lead wait for good. */
+    /** Whether another node is ACTIVE. With a witness, the active site's followers stay in AWAIT_CONFIRM permanently. */
     private boolean isActiveElsewhere() {
         return watch.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
@@ -260,7 +260,7 @@ public final class HealthCollector {
                 senders);
     }
 
-    /** Also by what a node said before it fell silent. */
+    /** Finds the clients that upload the most, including the last reports of unreachable nodes. */
     private List<SpaceHealthChecks.HeavySender> senders(HostHealthReport own, ClusterState state) {
         List<HostHealthReport> all = new ArrayList<>(List.of(own));
         watch.all().forEach(seen -> seen.description().ifPresent(said -> all.add(said.machine())));
@@ -299,7 +299,7 @@ public final class HealthCollector {
                         .flatMap(said -> said.machine().bucket());
     }
 
-    /** Every node's disks, clock and certificates, and whether it is there. */
+    /** Adds facts about each node's reachability, disks, clock and certificates. */
     private void machines(List<Fact> facts, ClusterState state) {
         HostHealthReport own = machine.get();
         Map<String, Long> ahead = new TreeMap<>(Map.of(self, 0L));

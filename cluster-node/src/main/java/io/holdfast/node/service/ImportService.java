@@ -86,7 +86,7 @@ final class ImportService implements ImportApi {
         }
     }
 
-    /** Ends the job that an interrupted command has left open. It may turn out to be complete. */
+    /** Cancels the job that an interrupted import left open. Refuses the new import if that job turns out to be complete. */
     private void replaceEarlier(UUID client, String origin) {
         long end = System.nanoTime() + REPLACEMENT.toNanos();
         while (true) {

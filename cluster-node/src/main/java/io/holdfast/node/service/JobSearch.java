@@ -26,7 +26,6 @@ public final class JobSearch implements JobSearchApi {
     private final DrProtectionRecorder marker;
     private final InstantSource clock;
 
-    /** Of one node. */
     public JobSearch(
             Supplier<ClusterState> record,
             NodeApiService node,
@@ -43,7 +42,7 @@ public final class JobSearch implements JobSearchApi {
     @Override
     public Found searchJobs(Search search) {
         ClusterState state = record.get();
-        var _ = StateQueries.in(state).mbr(); // refuses while this node has no record
+        var _ = StateQueries.in(state).mbr(); // throws until this node has the cluster state
         return new JobQueries(state, marker.shown())
                 .search(
                         search,
@@ -52,7 +51,7 @@ public final class JobSearch implements JobSearchApi {
                         clock.millis() * 1000);
     }
 
-    /** Those of which something was heard. */
+    /** Returns the progress of the open jobs that have reported any. */
     private Map<UUID, JobView.Progress> running(@Nullable String client) {
         return node.jobs(new Requests.JobFilter(client, JobView.State.OPEN, 20 * PAGE)).stream()
                 .filter(job -> !job.progress().phase().isEmpty())

@@ -63,7 +63,7 @@ final class JobService {
     private final InstantSource clock;
     private final RandomGenerator random;
 
-    /** @param lookup the cluster state; throws while this node has none */
+    /** @param queries supplies the cluster state, and throws until this node has it */
     JobService(
             Supplier<StateQueries> lookup,
             RaftClusterStateStore log,
@@ -89,7 +89,7 @@ final class JobService {
         return Uuid7.of(clock.millis(), random);
     }
 
-    /** Of what is asked for: what the caller has chosen, or a new one. */
+    /** Returns the operation id that the caller chose, or a new one. */
     UUID id(@Nullable UUID operation) {
         if (operation != null && operation.version() != 7) {
             throw new ApiException(
@@ -101,9 +101,9 @@ final class JobService {
     }
 
     /**
-     * Opens a backup.
+     * Starts a backup job.
      *
-     * @param scheduled whether a FAILED job is left where the ack policy forbids it
+     * @param scheduled whether to record a FAILED job if the ack policy refuses the backup
      */
     JobView backup(Requests.Backup request, boolean scheduled) {
         StateQueries lookup = this.lookup.get();
@@ -168,7 +168,7 @@ final class JobService {
         return job(id);
     }
 
-    /** Under ack policy protection no backup begins that cannot become green now. */
+    /** Under ack policy {@code protection}, refuses a backup that cannot currently reach the level that its policy requires. */
     public void requireGreenIsPossible(StateQueries lookup, Client client) {
         PolicyResource.GreenAt green = ApiViewFactory.greenAt(lookup, client.id());
         if (green != PolicyResource.GreenAt.LOCAL) {
@@ -214,7 +214,6 @@ final class JobService {
         }
     }
 
-    /** Opens a restore. */
     JobView restore(Requests.Restore request) {
         StateQueries lookup = this.lookup.get();
         Client target = lookup.client(request.targetClient());
@@ -288,7 +287,7 @@ final class JobService {
         }
     }
 
-    /** Newest first. */
+    /** Returns the matching jobs, newest first. */
     List<JobView> jobs(Requests.JobFilter filter) {
         StateQueries lookup = this.lookup.get();
         ClusterState state = lookup.state();
@@ -342,7 +341,7 @@ final class JobService {
                                 "See the jobs with: holdfast jobs"));
     }
 
-    /** Ends it, also without its agent. */
+    /** Cancels a job, even if its agent does not respond. */
     JobView cancel(UUID id) {
         JobRecord job = record(lookup.get(), id);
         if (job.state() == JobState.OPEN) {
@@ -350,8 +349,7 @@ final class JobService {
                 jobs.cancel(job);
             } catch (RemoteException e) {
                 LOG.warn(
-                        "Job {} ends without its agent: it is cancelled, and that does"
-                                + " not answer: {}",
+                        "Job {} was cancelled, but its agent does not answer: {}",
                         id,
                         e.getMessage());
             }

@@ -44,26 +44,27 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Admits those who join with an invitation (ADR 12). Only the active site's leader decides; nothing is forwarded, since the client
- * tries every node. An invalid token costs one lookup and one hash, and writes nothing. Thread-safe.
+ * Admits agents, nodes and operators that join with an invitation (ADR 12). Only the active site's leader decides; nothing is
+ * forwarded, since the client tries every node. An invalid token costs one lookup and one hash, and writes nothing.
+ * Thread-safe.
  */
 public final class JoinAdmissionService implements JoinHandler {
     private static final int DIAL_MILLIS = 4_000;
     private static final String NEXT = "Ask an operator for a new join command";
 
-    /** Most often somebody has pasted a line twice. */
+    /** The usual cause is a join command that was run twice. */
     private static final String USED =
             "If this command has worked here before, this machine has joined and needs no other. Else ask an operator for a new one: holdfast client enrol NAME, node enrol ID, or operator add NAME";
 
-    /** The cluster state, as this node has it. */
+    /** This node's access to the cluster state. */
     interface Store {
-        /** What is applied here. */
+        /** Returns the locally applied state. */
         ClusterState state();
 
         /** Whether this node leads the active site. */
         boolean serves();
 
-        /** Writes, in order, and waits for the other site where that is there. */
+        /** Writes the commands in order, and waits for the other site if it is reachable. */
         void write(List<StateCommand> commands);
     }
 
@@ -96,7 +97,7 @@ public final class JoinAdmissionService implements JoinHandler {
         this.clock = clock;
     }
 
-    /** Those of a running node. */
+    /** Creates the service for a running node. */
     public static JoinAdmissionService of(
             NodeConfig config,
             TlsMaterial tls,
@@ -129,7 +130,7 @@ public final class JoinAdmissionService implements JoinHandler {
                 .filter(script -> !script.isEmpty());
     }
 
-    /** Does something for whoever proves a token; for one at a time. */
+    /** Verifies the token and runs {@code work}, for one request per invitation at a time. */
     private Json proved(JoinRequest request, BiFunction<Invitation, Long, Json> work) {
         if (!book.serves() || !tls.revocations().isCurrent()) {
             throw later("This node does not lead an active site");
@@ -202,7 +203,7 @@ public final class JoinAdmissionService implements JoinHandler {
         return answer.build();
     }
 
-    /** What the cluster state refuses, because somebody has changed it meanwhile, is no verdict on the token. */
+    /** Reports a refused write as retryable: a concurrent change does not make the token invalid. */
     private void write(List<StateCommand> commands) {
         try {
             if (!commands.isEmpty()) {
@@ -229,7 +230,7 @@ public final class JoinAdmissionService implements JoinHandler {
                 .orElseThrow(() -> refused("its client was removed"));
     }
 
-    /** What makes a key that of the agent; empty when it is. */
+    /** Returns the command that records the agent's key, or empty if it is already recorded. */
     private static Optional<StateCommand> recording(
             Invitation invitation, VersionedResource client, PublicKey key) {
         Site site = Site.ofWord(invitation.field(Invitation.SITE));
@@ -247,7 +248,7 @@ public final class JoinAdmissionService implements JoinHandler {
                                 client.version()));
     }
 
-    /** What every node has, and no operator: the MBR of now, and its key. */
+    /** Adds the current MBR and its key, which only nodes receive. */
     private void forNode(String node, Json.Builder answer) {
         Mbr mbr =
                 book.state()
@@ -283,7 +284,7 @@ public final class JoinAdmissionService implements JoinHandler {
                 });
     }
 
-    /** Dials a new agent of this site, while the person who can open a firewall is still there. */
+    /** Connects to a new agent of this site, to report a firewall problem while the installer is still present. */
     private Optional<String> unreached(Invitation invitation) {
         if (!isAgent(invitation) || !invitation.field(Invitation.SITE).equals(self.site().word())) {
             return Optional.empty();

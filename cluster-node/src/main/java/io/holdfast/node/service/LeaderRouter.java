@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /** Routes a request to this node or the leader, and reports how safe a write is. Thread-safe. */
 public final class LeaderRouter {
-    /** How long a write waits for a leader: a lease, and an election after it. */
+    /** How long a write waits for a leader: enough for a lease to expire and an election to follow. */
     private static final Duration ELECTION = Duration.ofSeconds(12);
 
     private final WriteForwarder atLeader = new WriteForwarder(new Leadership(), ELECTION);
@@ -56,7 +56,7 @@ public final class LeaderRouter {
         }
     }
 
-    /** The leader of the active site, when that is another node which may be asked for us. */
+    /** Returns the active site's leader, if it is another node and the request may be forwarded. */
     private Optional<NodeApi> leader() {
         wake();
         if (site.serves() || isSentOn()) {

@@ -247,13 +247,13 @@ public final class NodeApiService implements CoreApi {
                 leader -> leader.startBackup(request), () -> work.backup(request, false));
     }
 
-    /** Starts a backup that is due, and leaves a FAILED job where the ack policy forbids it. */
+    /** Starts a scheduled backup, and records a FAILED job if the ack policy refuses it. */
     public JobView startScheduled(Requests.Backup request) {
         return router.write(
                 leader -> leader.startBackup(request), () -> work.backup(request, true));
     }
 
-    /** Under ack policy protection no backup begins that cannot become green now. */
+    /** Under ack policy {@code protection}, refuses a backup that cannot currently reach the level that its policy requires. */
     public void requireGreenIsPossible(StateQueries lookup, Client client) {
         work.requireGreenIsPossible(lookup, client);
     }
@@ -273,7 +273,7 @@ public final class NodeApiService implements CoreApi {
         return withLogsElsewhere(router.read(leader -> leader.job(id), () -> work.job(id)));
     }
 
-    /** Adds what other nodes heard of a job that this process did not follow to its end. */
+    /** Adds other nodes' log lines for a job that this process did not follow to its end. */
     private JobView withLogsElsewhere(JobView view) {
         boolean askedByNode = Caller.current().filter(Caller::isNode).isPresent();
         if (view.state() == JobView.State.OPEN || journal.heardEnd(view.id()) || askedByNode) {
@@ -391,7 +391,7 @@ public final class NodeApiService implements CoreApi {
         }
     }
 
-    /** Writes what no policy binds, and shows the cluster as it is once that is acknowledged. */
+    /** Writes a command, bypassing the ack policy, and returns the status once it is acknowledged. */
     private Saved<StatusView> told(StateCommand command) {
         return router.saved(false, log.noting(() -> log.submit(command))).with(status.status());
     }
@@ -425,8 +425,8 @@ public final class NodeApiService implements CoreApi {
     }
 
     /**
-     * A switchover leaves no leader behind that remembers it: the cluster state does, so that a node which kept an operator's
-     * request cannot send it again when the cluster is home.
+     * Rejects a replayed request, such as one that a node resends after failback. The operation is recorded in the cluster
+     * state, because no leader outlasts a switchover.
      */
     private void requireNew(Requests.Switchover request) {
         UUID operation = request.operation();
@@ -463,7 +463,7 @@ public final class NodeApiService implements CoreApi {
         return router.read(NodeApi::reconcileReport, status::reconcile);
     }
 
-    /** Here, where this node can hold the sandbox; else at the node of the passive site that can. */
+    /** Runs the rehearsal here if this node can host the sandbox, otherwise on a node of the passive site. */
     @Override
     public RehearsalView rehearse(Requests.Rehearsal request) {
         boolean sentOn = Caller.current().map(Caller::forwardedBy).isPresent();
@@ -571,7 +571,7 @@ public final class NodeApiService implements CoreApi {
                                         request, pieces.row(router.lookup(), piece)));
     }
 
-    // ---------------------------------------------------------------- the end of data
+    // ---------------------------------------------------------------- retention and GC
 
     @Override
     public RetentionView retention() {

@@ -57,9 +57,7 @@ public final class NodeMetrics {
     private final Supplier<List<CertificateView>> certificates;
     private final Optional<ClientBudgets> budgets;
 
-    /**
-     * @param shown whether a job's piece may be shown DR_PROTECTED
-     */
+    /** @param isProtected whether a job's backup may be shown as DR_PROTECTED */
     public NodeMetrics(
             String node,
             Site site,
@@ -107,7 +105,7 @@ public final class NodeMetrics {
                     acks.count(outcome));
         }
         jobs(sheet, state);
-        // Two disks of one node are one sample.
+        // Problems with equal labels, such as two disks of one node, yield one sample.
         collector.needs().stream()
                 .map(n -> Map.of("kind", n.kind(), "subject", n.subject()))
                 .distinct()
@@ -244,7 +242,7 @@ public final class NodeMetrics {
                 state.unprotectedPieces().size());
     }
 
-    /** What jobs are told apart by. */
+    /** The labels of the jobs metric. */
     private record Kinds(String kind, String state, String level, boolean green) {}
 
     private Kinds kinds(StateQueries lookup, JobRecord job) {
@@ -378,7 +376,7 @@ public final class NodeMetrics {
                 report.traffic().bytesRead());
     }
 
-    /** The newest run of each kind, and whether it goes on. */
+    /** Adds the newest GC run of each kind, and whether it is still running. */
     private static void collection(SampleCollector sheet, ClusterState state) {
         Map<String, GcRun> newest = new TreeMap<>();
         state.gcRuns().forEach(r -> newest.put(r.site() + "/" + r.storage() + "/" + r.work(), r));
@@ -403,7 +401,7 @@ public final class NodeMetrics {
         }
     }
 
-    /** Collects samples under their metrics, in the order in which they come. */
+    /** Groups samples by metric, in insertion order. */
     private static final class SampleCollector {
         private final Map<String, Rows> metrics = new LinkedHashMap<>();
 

@@ -16,7 +16,7 @@ import java.util.List;
 public final class OutputIdentifierCheck {
     private OutputIdentifierCheck() {}
 
-    /** Refuses an output that is not the planned one, as the cluster state has it or as it is dialled now. */
+    /** Refuses an output that matches neither the logical nor the physical form of the planned one. */
     public static void require(StateQueries lookup, Client client, Job planned, Identifier typed) {
         Identifier logical = JobPlanner.location(planned);
         String folder = lookup.device(client).folder();
@@ -42,7 +42,7 @@ public final class OutputIdentifierCheck {
                 && List.of("", folder, planned.location()).contains(typed.location());
     }
 
-    /** Every backup makes a new piece, so an output that was copied from another job may name any. */
+    /** Ignores the {@code piece} parameter: every backup gets a new id, and the output may be copied from another job. */
     private static List<Identifier.Param> params(Identifier output) {
         return output.params().stream()
                 .filter(param -> !(param instanceof KeyValue(String key, _) && key.equals("piece")))

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /** Collects the health facts about data owners and portals. Recomputed when those resources change, and every minute. Thread-safe. */
 public final class OwnerHealthCollector {
-    /** So long before its end a portal's certificate is named. */
+    /** How long before a portal's certificate expires to report it. */
     private static final Duration WARNED = Duration.ofDays(30);
 
     private static final Duration KEPT = Duration.ofMinutes(1);
@@ -34,17 +34,17 @@ public final class OwnerHealthCollector {
                     Resource.Type.ACCOUNT,
                     Resource.Type.PORTAL);
 
-    /** By the list of clients that they were made of. */
+    /** The cache entry is attached to the client list, so a client change invalidates it. */
     private static final DerivedValueCache.Key<Found> FOUND = new DerivedValueCache.Key<>();
 
-    /** @param of the very lists of the other types */
+    /** @param inputs the lists of {@link #INPUT_TYPES}, compared by identity */
     private record Found(
             List<? extends List<VersionedResource>> of, Instant at, List<Fact> facts) {}
 
     private OwnerHealthCollector() {}
 
-    /** For status and alerts. */
-    @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
+    /** Returns the facts for status and alerts. */
+    @SuppressWarnings("ReferenceEquality") // a changed list is a new instance
     public static Stream<Fact> of(ClusterState state, Instant now) {
         List<? extends List<VersionedResource>> lists =
                 MADE_OF.stream().map(state::resources).toList();
@@ -79,7 +79,7 @@ public final class OwnerHealthCollector {
                 .filter(client -> !client.view().retired());
     }
 
-    /** An owner who was satisfied since waits for nothing. */
+    /** Reports unanswered messages, unless the owner has since approved a restore test. */
     private static Stream<Fact> asking(ClusterState state) {
         StateQueries record = StateQueries.in(state);
         return new TreeMap<>(OwnerPortalData.newestMessages(state))
@@ -144,7 +144,7 @@ public final class OwnerHealthCollector {
         try {
             return Optional.of(Instant.parse(portal.info().getOrDefault("until", "")));
         } catch (DateTimeParseException e) {
-            return Optional.empty(); // no command has written it
+            return Optional.empty(); // the value was not written by a Holdfast command
         }
     }
 }

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /** The pending notifications of a data owner. Pure. They name systems but never files, since messages leave the cluster. */
 final class OwnerNotifications {
-    /** A reminder waits so long, so that no job which ended before it is still on its way into the cluster state. */
+    /** Delays a reminder until every job that ended before it has reached the cluster state. */
     private static final long SETTLED_MICROS = TimeUnit.MINUTES.toMicros(1);
 
     private final StateQueries record;
@@ -34,10 +34,10 @@ final class OwnerNotifications {
     private final Instant now;
 
     /**
-     * One thing to tell.
+     * One notification.
      *
-     * @param micros when it happened
-     * @param page of the portal on which to go on
+     * @param micros when the event happened
+     * @param page the portal page to link to
      */
     record Item(long micros, String kind, String text, String page) {}
 
@@ -51,7 +51,7 @@ final class OwnerNotifications {
         this.now = now;
     }
 
-    /** Oldest first. */
+    /** Returns the notifications later than the given time, oldest first. */
     List<Item> after(long micros) {
         Stream<Item> greeting =
                 Stream.of(
@@ -108,7 +108,7 @@ final class OwnerNotifications {
         String kind =
                 failed
                         ? "failed"
-                        : test && record.state().resource(job.id()).isEmpty() // its verdict
+                        : test && record.state().resource(job.id()).isEmpty() // no verdict yet
                                 ? "tested"
                                 : job.state() == JobState.COMPLETE ? "done" : "warned";
         String how =
@@ -138,7 +138,10 @@ final class OwnerNotifications {
                         !kind.equals("done") || kept.settings().tell() == OwnerApi.Tell.ALWAYS);
     }
 
-    /** Once in each period, at a time that follows from the person's name: not all at once, and the same for every leader. */
+    /**
+     * Returns the due reminders. Their time in each period is a hash of the user's name, so they are spread out and every
+     * leader agrees.
+     */
     private Stream<Item> reminders(long after) {
         long period = TimeUnit.DAYS.toMicros(kept.settings().remindDays());
         if (period == 0) {

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class OwnerNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerNotifier.class);
 
-    /** Who has never been told anything is told of so much of the past. */
+    /** How far back a user's first notification reaches. */
     private static final long FIRST_MICROS = TimeUnit.HOURS.toMicros(1);
 
     private static final Duration AGAIN = Duration.ofMinutes(5);
@@ -53,13 +53,13 @@ public final class OwnerNotifier {
     private final SealingKey seal;
     private final InstantSource clock;
 
-    /** By account: when the next message may leave. */
+    /** When each account may be sent its next message. */
     private final Map<UUID, Wait> waits = new ConcurrentHashMap<>();
 
     private Instant looked = Instant.EPOCH;
     private Instant tidied = Instant.EPOCH;
 
-    /** @param seal that all nodes have */
+    /** @param sealingKey shared by all nodes */
     public OwnerNotifier(
             ClusterStateStore log,
             OwnerMessageSender sender,
@@ -71,7 +71,7 @@ public final class OwnerNotifier {
         this.clock = clock;
     }
 
-    /** Sends what is due, and waits for that; but for those that it has not begun once this node {@code leads} no more. */
+    /** Sends the due messages and waits for them. Skips those not yet started once this node is no longer the leader. */
     public void round(BooleanSupplier leads) {
         ClusterState state = log.state();
         Instant now = clock.instant();
@@ -123,10 +123,10 @@ public final class OwnerNotifier {
             OwnerPortalData.NotifiedUpTo before,
             long untilMicros) {}
 
-    /** @param failed the address that did not take the last one; else empty */
+    /** @param failedAddress the address at which the last message failed, or empty */
     private record Wait(Instant until, String failed) {}
 
-    /** Who has corrected an address need not wait for the next try at the wrong one. */
+    /** Whether the account's delay is over. A corrected address skips the retry delay. */
     private boolean mayLeave(Due due) {
         Wait wait = waits.get(due.account());
         return wait == null || (!wait.failed().isEmpty() && !wait.failed().equals(due.to()));

@@ -57,7 +57,7 @@ public final class OwnerService implements OwnerApi {
     private final SealingKey seal;
     private final InstantSource clock;
 
-    /** @param seal that all nodes have */
+    /** @param sealingKey shared by all nodes */
     public OwnerService(
             LeaderRouter router,
             ClusterStateStore log,
@@ -78,7 +78,7 @@ public final class OwnerService implements OwnerApi {
     public List<Owned> systems() {
         ClusterState state = log.state();
         StateQueries record = ClientOwnership.seen(state);
-        var _ = record.mbr(); // refuses while this node has no record
+        var _ = record.mbr(); // throws until this node has the cluster state
         List<UUID> visible =
                 record.clients().stream()
                         .map(StateQueries.Client::id)
@@ -88,7 +88,8 @@ public final class OwnerService implements OwnerApi {
                 Maps.uniqueIndex(
                         BackupFreshness.clients(record.only(visible), clock.instant()),
                         ClientView::id);
-        // A job is listed where its data is from, and only for who sees both ends.
+        // A job is listed under its source client, and only if the caller sees both source and
+        // target.
         Map<UUID, List<JobRecord>> jobs =
                 visible.stream()
                         .flatMap(id -> state.jobsOf(id).stream())
@@ -106,7 +107,7 @@ public final class OwnerService implements OwnerApi {
     }
 
     /**
-     * Checks the signatures of so many verdicts at most, before {@link #systems} needs them.
+     * Verifies up to {@code limit} verdict signatures before {@link #systems} needs them.
      *
      * @return whether more may be left
      */
@@ -175,7 +176,7 @@ public final class OwnerService implements OwnerApi {
                         .orElse(null));
     }
 
-    /** Of those that ran to an end of their own. */
+    /** Returns the newest matching job that completed or failed. */
     private static Optional<JobRecord> newest(List<JobRecord> jobs, Predicate<JobRecord> which) {
         return jobs.stream()
                 .filter(OwnerService::hasResult)
@@ -245,7 +246,7 @@ public final class OwnerService implements OwnerApi {
                     "Refused: a verdict is signed by an owner of its client",
                     "Ask that person to use the portal");
         }
-        // What is kept must say this, and nothing beside it, to whoever reads it later.
+        // The signed request is stored as evidence, so it must contain exactly this judgement.
         if (!signed.path().equals(RestoreTestVerdicts.PATH)
                 || !new String(signed.body(), StandardCharsets.UTF_8)
                         .equals(ApiJson.print(judgement))

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /** Validates the caller's messages, answers and settings, and stores them as {@link OwnerPortalData}. Writes at the leader. Thread-safe. */
 final class OwnerSubmissionService {
-    /** Of one client's owners within a day. */
+    /** Shared by all owners of one client. */
     static final int MESSAGES_A_DAY = 20;
 
     private final ClusterStateStore log;
@@ -174,7 +174,8 @@ final class OwnerSubmissionService {
                                                                 + String.join(
                                                                         ", ", places(state))));
         boolean isUrl = place.endsWith("/");
-        // A new address is greeted; with the old one, what was not told yet still is.
+        // Only a new address resets the time, which triggers a greeting. An unchanged address keeps
+        // its unsent notifications.
         long saved =
                 to.equals(before) && old.savedMicros() != 0
                         ? old.savedMicros()
@@ -189,21 +190,21 @@ final class OwnerSubmissionService {
         return chosen();
     }
 
-    /** The whole address of some settings; empty when they have none. */
+    /** Returns the full notification address, unsealed if needed, or an empty string if there is none. */
     static String address(SealingKey seal, UUID account, OwnerPortalData.Preferences kept) {
         return kept.sealed().isEmpty()
                 ? kept.settings().to()
                 : seal.open("webhook " + account, kept.sealed()).orElse(kept.settings().to());
     }
 
-    /** The alert by which an address may be written to. */
+    /** Returns the alert channel that allows sending to this address. */
     static Optional<Resource> way(ClusterState state, String to) {
         return ways(state)
                 .filter(alert -> AlertResource.of(alert).allowing(to).isPresent())
                 .findFirst();
     }
 
-    /** The alerts that are open to owners. */
+    /** Returns the alert channels that data owners may use. */
     static Stream<Resource> ways(ClusterState state) {
         return state.resources(Resource.Type.ALERT).stream()
                 .map(VersionedResource::resource)

@@ -55,13 +55,17 @@ public final class PendingDomainMoves {
                             DedupDomainMoveFields.withPending(client.resource(), false),
                             client.version()));
         } catch (ApiException e) {
-            // The next round repeats it, unless another caller was first.
+            // Retried in the next round, unless another caller has already released it.
             LOG.debug(
                     "Cannot release the move of {}: {}", client.resource().name(), e.getMessage());
         }
     }
 
-    /** Releases the moves of a write before it is answered, so that a backup can follow at once. @return the resources afterwards */
+    /**
+     * Releases a write's moves before responding, so that a backup can follow at once.
+     *
+     * @return the updated resources
+     */
     static List<ResourceView> releaseWritten(ClusterStateStore store, List<ResourceView> written) {
         if (written.stream()
                 .noneMatch(view -> DedupDomainMoveFields.isPending(view.toResource()))) {
@@ -85,7 +89,7 @@ public final class PendingDomainMoves {
                 .toList();
     }
 
-    /** Reports the clients that wait, except in SYNC, where the wait is a round trip. */
+    /** Reports the clients that wait for DR, except in SYNC, where the wait is only a round trip. */
     public static Stream<Fact> facts(ClusterState state) {
         List<String> clients =
                 state.repl().mode() == ReplicationStatus.Mode.SYNC ? List.of() : waiting(state);

@@ -12,7 +12,6 @@ public final class PieceListService implements CatalogApi {
     private final LeaderRouter router;
     private final PieceService pieces;
 
-    /** Of a node. */
     public PieceListService(
             LeaderRouter router,
             RaftClusterStateStore log,
@@ -23,7 +22,7 @@ public final class PieceListService implements CatalogApi {
         this.pieces = new PieceService(() -> seeded(log), peers, marker, status);
     }
 
-    /** Refuses while this node has no record: that is not a cluster without pieces. */
+    /** Throws until this node has the cluster state, so that the cluster does not appear to have no backups. */
     private static StateQueries seeded(RaftClusterStateStore log) {
         StateQueries lookup = StateQueries.in(log.state());
         var _ = lookup.mbr();

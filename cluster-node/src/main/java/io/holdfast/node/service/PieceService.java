@@ -51,7 +51,7 @@ final class PieceService {
 
     private static final Duration LEND_DEADLINE = Duration.ofSeconds(5);
 
-    /** A grant stands in the cluster state; an honest one takes a quarter of this. */
+    /** Grants are stored in the cluster state. A legitimate one is a quarter of this size. */
     private static final int MOST_GRANT_BYTES = 8 << 10;
 
     private final Supplier<StateQueries> record;
@@ -60,7 +60,7 @@ final class PieceService {
     private final StatusService status;
     private final FrameFetcher frameFetcher;
 
-    /** @param record the cluster state; throws while this node has none */
+    /** @param clusterState throws until this node has the state */
     PieceService(
             Supplier<StateQueries> record,
             NodeRpcClients peers,
@@ -73,7 +73,7 @@ final class PieceService {
         this.frameFetcher = new FrameFetcher(peers::storage);
     }
 
-    /** Newest first. */
+    /** Returns the matching backups, newest first. */
     List<PieceView> pieces(Requests.PieceFilter filter) {
         if (filter.partial()) {
             return list(filter).pieces();
@@ -82,7 +82,7 @@ final class PieceService {
         return views(lookup, catalogs(lookup).whole(wanted(lookup, filter), limit(filter)));
     }
 
-    /** The same with what is known of silent catalogs, and their names. */
+    /** Like {@link #pieces}, but names unreachable catalogs and includes what is known of their rows. */
     CatalogApi.PieceList list(Requests.PieceFilter filter) {
         StateQueries lookup = record.get();
         MergedCatalogReader.Rows known =
@@ -119,7 +119,7 @@ final class PieceService {
         return catalogs(lookup).history(client);
     }
 
-    /** Whether pieces that have not expired need a client or a catalog. */
+    /** Whether unexpired backups still depend on the client or catalog. */
     boolean need(Resource resource) {
         return resource.type() == Resource.Type.CATALOG
                 ? catalogs(record.get()).isNeeded(CatalogResource.of(resource))
@@ -162,7 +162,7 @@ final class PieceService {
         }
     }
 
-    /** Its header as the storage has it, and all of a device's piece, for whoever can open it. */
+    /** Returns a backup's sealed header and, for a device backup, its sealed contents. */
     SealedPiece sealedPiece(UUID id) {
         StateQueries lookup = record.get();
         CatalogRow row = row(lookup, id);
@@ -192,8 +192,8 @@ final class PieceService {
     }
 
     /**
-     * Has an agent of a piece's client grant it to another client, by the permit of their owner. Where the client's own agent is
-     * silent, which may be why its files are wanted elsewhere, its stand-in is asked.
+     * Asks the agent of the backup's client to grant read access to another client, under their owner's permit. Falls back to
+     * the stand-in, since a lost machine is a common reason to restore elsewhere.
      *
      * @return the grant, in base64url
      */
@@ -246,7 +246,7 @@ final class PieceService {
                 "Switch it on. If it is lost, ask the backup team: they can do it with the passphrase");
     }
 
-    /** What is in it, as an agent reads it: servers have no keys to names. */
+    /** Lists a backup's files through an agent, because servers cannot decrypt file names. */
     List<EntryView> ls(Requests.Listing request) {
         StateQueries lookup = record.get();
         CatalogRow row = row(lookup, request.piece());
@@ -300,11 +300,10 @@ final class PieceService {
                     AgentReportTruncator.refusal(e));
         } finally {
             call.detach(before);
-            call.cancel(null); // else the agent sends on, into our memory
+            call.cancel(null); // or the agent would keep streaming into this node's memory
         }
     }
 
-    /** Its row in the catalog. */
     CatalogRow row(StateQueries lookup, UUID piece) {
         try {
             return peers.catalogRow(lookup, piece);
@@ -313,7 +312,7 @@ final class PieceService {
         }
     }
 
-    /** What another process did not do, in the words of the API. */
+    /** Converts a failed RPC to an API error. */
     static ApiException unavailable(String what, RemoteException e) {
         return switch (e) {
             case RemoteException.Refused refused ->
@@ -333,7 +332,7 @@ final class PieceService {
         };
     }
 
-    /** The rows that the catalogs of the active site give, or their copies. */
+    /** Returns the matching rows from the active site's catalogs, or from their replicas. */
     List<CatalogRow> known(StateQueries lookup, CatalogFilter filter) {
         return new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
                 .known(filter, Integer.MAX_VALUE)

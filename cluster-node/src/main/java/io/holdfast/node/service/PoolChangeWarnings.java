@@ -11,11 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Explains what a new list of a device's storages does to those that it leaves out. Pure. */
+/** Warns about the pool members that a device's new list of storages omits. Pure. */
 final class PoolChangeWarnings {
     private PoolChangeWarnings() {}
 
-    /** At most a sentence for each device and site. */
+    /** Returns at most one warning per device and site. */
     static List<String> of(StateQueries before, StateQueries after) {
         List<String> lines = new ArrayList<>();
         for (DeviceResource device : after.devices()) {
@@ -58,7 +58,7 @@ final class PoolChangeWarnings {
                 .toList();
     }
 
-    /** Those that a pool is to have; of a plain storage, its node. */
+    /** Returns the pool's target members, or the node of a storage that is not a pool. */
     private static List<String> members(StateQueries record, Endpoint storage) {
         return PoolQueries.at(record.state(), storage)
                 .map(pool -> pool.goal().members().stream().map(PoolMap.Member::node).toList())

@@ -21,16 +21,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * What the status shows of the pools' grids: who is in them, and which tasks run.
+ * The status of the pools' grids: their members and running tasks.
  *
- * @param reports of the members, by endpoint; empty of one that does not answer
+ * @param reports each member's report by endpoint; empty if the member does not respond
  */
 record PoolGridStatus(
         List<PoolResource> pools,
         Map<Endpoint, CompletableFuture<Optional<StandingReply>>> reports) {
     private static final int MAX_TASKS = 8;
 
-    /** Asks all members at once, and returns at once. */
+    /** Queries all members in parallel without blocking. */
     static PoolGridStatus ask(
             ClusterState state, NodeRpcClients peers, Duration limit, Executor threads) {
         List<PoolResource> pools = withGrid(PoolQueries.of(state));
@@ -69,7 +69,7 @@ record PoolGridStatus(
                 .findFirst();
     }
 
-    /** A store, with what is known of it as a member. Waits for its pool's reports. */
+    /** Adds grid membership and tasks to a store's status. Blocks until its pool's reports have arrived. */
     StatusView.Store shown(StatusView.Store store) {
         for (PoolResource pool : pools) {
             Optional<PoolMap.Member> member = member(pool, store);
@@ -95,7 +95,7 @@ record PoolGridStatus(
                 .toList();
     }
 
-    /** A sentence for each member that answers, and is outside its pool's grid. */
+    /** Returns a note for each reachable member that is outside its pool's grid. */
     static List<String> notes(List<PoolResource> pools, List<StatusView.Store> stores) {
         List<String> notes = new ArrayList<>();
         for (StatusView.Store store : stores) {

@@ -29,7 +29,7 @@ final class ProtectionDowngradeFinder {
 
     private ProtectionDowngradeFinder() {}
 
-    /** A sentence for each kind of weakening, however many clients it concerns. */
+    /** Returns one sentence per kind of downgrade, regardless of how many clients it affects. */
     static List<String> of(StateQueries before, StateQueries after) {
         Map<String, List<String>> clients = new LinkedHashMap<>();
         Set<String> had = MethodPushService.available(before.state());
@@ -64,7 +64,7 @@ final class ProtectionDowngradeFinder {
         return lines;
     }
 
-    /** The methods of a client's sources that no agent has, or can be brought. */
+    /** Returns the methods of a client's sources that are neither built in nor available as packages. */
     private static List<String> lacking(Client client, Set<String> available) {
         return client.view().isDevice() || client.view().retired()
                 ? List.of()
@@ -76,7 +76,10 @@ final class ProtectionDowngradeFinder {
                 .formatted(method, String.join(", ", Source.BUILT_IN));
     }
 
-    /** Names that lead to nobody, as a typing error makes them. While there will be no owner at all, what clients carry is a mere label. */
+    /**
+     * Warns about owner and user names that match nobody, usually typos. If no owners are defined, a client's owner is only a
+     * label.
+     */
     private static Set<String> unowned(StateQueries record, StateQueries after) {
         ClusterState state = record.state();
         Set<String> lines = new TreeSet<>();
@@ -147,7 +150,7 @@ final class ProtectionDowngradeFinder {
                 && patterns.stream().noneMatch(p -> p.startsWith("!"));
     }
 
-    /** Storages and catalogs that are dialled where no node has that role. */
+    /** Warns about storages and catalogs at whose address no node has the required role. */
     private static Set<String> unserved(StateQueries record) {
         Set<String> lines = new TreeSet<>();
         record.devices()
@@ -169,7 +172,7 @@ final class ProtectionDowngradeFinder {
         return lines;
     }
 
-    /** Any node takes up a catalog that the cluster state places on it. */
+    /** Any node can serve a catalog that the cluster state assigns to it. */
     private static boolean serves(NodeAddress node, String role) {
         return role.equals(NodeConfig.CATALOG_SERVER) || node.roles().contains(role);
     }

@@ -50,11 +50,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe. */
 final class ResourceService {
-    /** For as long as a record has this very list of the resources of a type. */
+    /** Caches the views of one resource type until a resource of that type changes. */
     private static final DerivedValueCache.Key<List<ResourceView>> VIEWS =
             new DerivedValueCache.Key<>();
 
-    /** What a change of retention ends within that time is told. */
+    /** The forecast of a retention change lists the backups that would expire within this period. */
     private static final Duration AHEAD = Duration.ofDays(7);
 
     private final RaftClusterStateStore log;
@@ -82,7 +82,7 @@ final class ResourceService {
         this.live = live;
     }
 
-    /** By type and name. */
+    /** Returns the resources, sorted by type and name. */
     List<ResourceView> resources(@Nullable String type) {
         ClusterState state = log.state();
         try {
@@ -135,7 +135,7 @@ final class ResourceService {
                 .getFirst();
     }
 
-    /** Two catalogs in one local database would share one place in DR's outbox, and each pass over the other's rows. */
+    /** Two catalogs in one local database would share a position in DR's outbox, and each would skip the other's rows. */
     private static void requireOwnAddress(ClusterState state, Resource resource) {
         if (resource.type() != Resource.Type.CATALOG) {
             return;
@@ -155,7 +155,7 @@ final class ResourceService {
         }
     }
 
-    /** For a write that does not come through this class. */
+    /** Validates a write that is submitted without going through this class. */
     void requireAllowed(StateCommand command) {
         if (command instanceof StateCommand.PutResource put) {
             requireKeyRules(log.state(), put.resource());
@@ -213,7 +213,7 @@ final class ResourceService {
         return id;
     }
 
-    /** The resource, with each of its fields read once. */
+    /** Parses and validates every field, and returns the resource to store. */
     static Resource checked(ResourceView view) {
         try {
             Resource resource = view.toResource();
@@ -294,7 +294,7 @@ final class ResourceService {
         }
     }
 
-    /** An agent would refuse them, each night. */
+    /** Rejects invalid exclude patterns now, since the agent would otherwise fail every backup. */
     private static void requirePatterns(ClientResource client) {
         try {
             var _ =
@@ -342,7 +342,10 @@ final class ResourceService {
         }
     }
 
-    /** A rotation retires a key first. Only when it moves a client does it note that the client had that key. */
+    /**
+     * Whether the client may still use the retired key. A rotation retires the key first, and records that use only when it
+     * moves the client.
+     */
     private boolean mayAwaitRotation(Resource client, Resource retired) {
         return BackupFreshness.addedMicros(client.id()) <= BackupFreshness.addedMicros(retired.id())
                 && RetiredDomainKeys.successor(retired)
@@ -354,7 +357,7 @@ final class ResourceService {
                         .isPresent();
     }
 
-    /** The cluster state forgets old jobs; the catalogs know all pieces. */
+    /** Checks the catalogs, because the cluster state does not keep old jobs. */
     private void requireNoPieces(UUID id) {
         StateQueries record = StateQueries.in(log.state());
         record.client(id)
@@ -380,7 +383,7 @@ final class ResourceService {
                 });
     }
 
-    // ---------------------------------------------------------------- many at once
+    // Batch changes
 
     /** Makes all changes, or none when one would be refused. */
     List<ResourceView> change(Requests.Changes changes) {
@@ -430,7 +433,6 @@ final class ResourceService {
                         .toList());
     }
 
-    /** Whether any client's pieces are kept for another time than before. */
     private static boolean isKeptOtherwise(StateQueries before, StateQueries after) {
         return before.clients().stream()
                 .anyMatch(c -> !before.keeping(c.id()).equals(after.keeping(c.id())));
@@ -438,7 +440,7 @@ final class ResourceService {
 
     private record Tried(ClusterState state, List<ForecastView.Refusal> refused) {}
 
-    /** Applies the changes to a copy of the cluster state, which is what the cluster state itself would do. */
+    /** Applies the changes to a copy of the cluster state, and collects the refusals. */
     private Tried tryOut(ClusterState now, Requests.Changes changes) {
         if (changes.put().size() + changes.delete().size() > Requests.MOST_CHANGES) {
             throw new ApiException(

@@ -45,10 +45,10 @@ import org.jspecify.annotations.Nullable;
 final class RestoreTestVerdicts {
     static final String PATH = "/api/v1/owners/verdicts";
 
-    /** So many are kept of one client. The audit log has them all. */
+    /** Older verdicts remain in the audit log. */
     static final int OF_A_CLIENT = 20;
 
-    /** So many are kept in all, beside the newest of each client: each takes about 3 kB of every node's memory. */
+    /** Cluster-wide limit, not counting each client's newest verdict. Each takes about 3 kB of memory on every node. */
     static final int OLDER = 4_000;
 
     private static final Duration REMINDER = Duration.ofDays(14);
@@ -57,24 +57,22 @@ final class RestoreTestVerdicts {
 
     private final TlsMaterial tls;
 
-    /** By the resource itself, which is another one when it changes. */
+    /** Keyed by resource instance, so a changed resource is verified again. */
     private final WeakMemoizer<Resource, OwnerApi.Verdict> checked = new WeakMemoizer<>();
 
     RestoreTestVerdicts(TlsMaterial tls) {
         this.tls = tls;
     }
 
-    /** For how long after its test a good verdict counts. */
+    /** Returns how long a positive verdict is valid, counted from its test. */
     static Duration life(ClientResource client) {
         return Duration.ofDays(client.critical() ? 90 : 365);
     }
 
-    /** When a good verdict on a test that began then ends. */
     static Moment until(long beganMicros, ClientResource client) {
         return Moment.of(beganMicros + life(client).toNanos() / 1000);
     }
 
-    /** What the cluster state keeps of a judgement. */
     static Resource resource(OwnerApi.Judgement judgement, SignedRequest signed) {
         OwnerApi.RestoreTest test = judgement.test();
         Map<String, String> info = new HashMap<>(signed.headers());
@@ -100,21 +98,24 @@ final class RestoreTestVerdicts {
         return Long.parseLong(verdict.name().split(" ", 3)[1]);
     }
 
-    /** By the id of their client; oldest first. */
+    /** Returns all verdicts by client id, oldest first. */
     static Map<String, List<Resource>> byClient(ClusterState state) {
         return state.resources(Resource.Type.VERDICT).stream()
                 .map(VersionedResource::resource)
                 .collect(Collectors.groupingBy(RestoreTestVerdicts::client));
     }
 
-    /** Those on one client; oldest first. */
+    /** Returns a client's verdicts, oldest first. */
     static List<Resource> of(ClusterState state, UUID client) {
         return state.resources(Resource.Type.VERDICT, client.toString()).stream()
                 .map(VersionedResource::resource)
                 .toList();
     }
 
-    /** Whether a client should be tested: it never was, a good verdict ends soon, or is of another folder. No signature is looked at. */
+    /**
+     * Whether a restore test is due: the client was never tested, or its positive verdict expires soon or covers another
+     * source. Does not verify signatures.
+     */
     static boolean isDue(ClusterState state, StateQueries.Client client, Instant now) {
         List<Resource> all = of(state, client.id());
         if (all.isEmpty()) {
@@ -138,7 +139,10 @@ final class RestoreTestVerdicts {
                 < now.plus(REMINDER).toEpochMilli() * 1000;
     }
 
-    /** Whether a resource is a verdict on a client that is there. Who removed a no would bring back the yes before it. */
+    /**
+     * Whether the resource is a verdict on an existing client. Deleting a negative verdict would reinstate the positive one
+     * before it.
+     */
     static boolean isEvidence(ClusterState state, UUID id) {
         return state.resource(id)
                 .map(VersionedResource::resource)
@@ -152,7 +156,7 @@ final class RestoreTestVerdicts {
         return verdict.name().split(" ", 2)[0];
     }
 
-    /** Those that are too many. */
+    /** Returns the oldest verdicts beyond the per-client and cluster-wide limits. */
     static List<Resource> surplus(ClusterState state) {
         List<Resource> surplus = new ArrayList<>();
         List<Resource> older = new ArrayList<>();
@@ -166,7 +170,7 @@ final class RestoreTestVerdicts {
         return surplus;
     }
 
-    /** Owners who are not satisfied, and good verdicts that end: for status and alerts. */
+    /** Returns health facts for negative verdicts and for positive ones that expire soon. */
     static Stream<HealthChecks.Fact> facts(ClusterState state, Instant now) {
         return byClient(state).entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
@@ -198,10 +202,9 @@ final class RestoreTestVerdicts {
     }
 
     /**
-     * Checks the newest verdict of some clients, so that no list has to: each has a certificate and a signature of its own, which
-     * take milliseconds.
+     * Verifies and caches clients' newest verdicts ahead of listings, since each verification takes milliseconds.
      *
-     * @return how many were not checked before; fewer than {@code most} when none is left
+     * @return the number newly verified; less than {@code limit} if none are left
      */
     int checkAhead(ClusterState state, int most) {
         List<Resource> done = new ArrayList<>();
@@ -219,13 +222,13 @@ final class RestoreTestVerdicts {
                                     return said;
                                 });
             } catch (ApiException e) {
-                // It cannot be read, which is told to whoever asks for it.
+                // An unreadable verdict is reported when it is requested.
             }
         }
         return done.size();
     }
 
-    /** What a resource says, and whether its signature proves that. */
+    /** Returns the verified verdict without its proof. Cached. */
     OwnerApi.Verdict brief(Resource verdict) {
         return checked.of(verdict, this::withoutProof);
     }
@@ -235,7 +238,7 @@ final class RestoreTestVerdicts {
         return new OwnerApi.Verdict(all.judgement(), all.by(), all.at(), null, all.flaw());
     }
 
-    /** The same with the proof, which is too long to be kept twice. */
+    /** Parses and verifies a verdict, including its proof, which is too large to cache. */
     OwnerApi.Verdict read(Resource verdict) {
         String statement = verdict.info().getOrDefault(STATEMENT, "");
         try {
@@ -268,7 +271,10 @@ final class RestoreTestVerdicts {
         }
     }
 
-    /** Certificates are judged as of the signature: who has left since was an owner then. */
+    /**
+     * Returns why the signature is invalid, or null. Certificates are checked as of the signing time, so a former owner's
+     * verdict stays valid.
+     */
     private @Nullable String flaw(
             Resource verdict, OwnerApi.Judgement judgement, SignedRequest signed) {
         try {

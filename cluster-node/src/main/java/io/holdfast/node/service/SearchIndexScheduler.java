@@ -18,8 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Schedules the indexing of new backups ahead of searches: one idle client at a time, some minutes after its backup. An agent that
- * misses its turn catches up at its next backup or search. Run by the leader, in one thread; it looks at the cluster state's jobs
- * once in {@link #QUIET}.
+ * misses its turn catches up at its next backup or search. Run by the leader, in one thread; it scans the jobs once per {@link #QUIET}.
  */
 public final class SearchIndexScheduler implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(SearchIndexScheduler.class);
@@ -30,15 +29,15 @@ public final class SearchIndexScheduler implements Runnable {
     private final Consumer<StateQueries.Client> index;
     private final InstantSource clock;
 
-    /** For each client, the end of the newest backup that its agent was told to index. */
+    /** By client, the end time of the newest backup that its agent was asked to index. */
     private final Map<UUID, Long> told = new HashMap<>();
 
-    /** Backups that ended before have had their turn: a node that starts does not call every agent. */
+    /** Backups that ended earlier are skipped, so that a starting node does not call every agent. */
     private final long firstMicros;
 
     private Instant looked;
 
-    /** @param index tells a client's agent; may block, and throw */
+    /** @param indexer asks a client's agent to update its index; may block or throw */
     public SearchIndexScheduler(
             Supplier<ClusterState> state,
             Consumer<StateQueries.Client> index,
@@ -59,7 +58,7 @@ public final class SearchIndexScheduler implements Runnable {
         looked = clock.instant();
         for (Map.Entry<UUID, Long> due : due(state.get()).entrySet()) {
             if (Thread.currentThread().isInterrupted()) {
-                return; // this node leads no more
+                return; // leadership was lost
             }
             told.put(due.getKey(), due.getValue());
             try {
@@ -76,7 +75,7 @@ public final class SearchIndexScheduler implements Runnable {
         }
     }
 
-    /** Backups of this epoch alone count: just after a failover, the storage is needed for restores. */
+    /** Only backups of the current epoch count, because right after a failover the storage is needed for restores. */
     private Map<UUID, Long> due(ClusterState now) {
         long quietSince = ChronoUnit.MICROS.between(Instant.EPOCH, looked.minus(QUIET));
         Map<UUID, Long> due = new HashMap<>();

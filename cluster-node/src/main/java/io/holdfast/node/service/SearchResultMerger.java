@@ -30,12 +30,10 @@ import java.util.function.Function;
  * Thread-safe; no clock or I/O.
  */
 final class SearchResultMerger {
-    /** Read of one agent. */
     static final int MAX_BYTES = 256 << 10;
 
     private static final int MAX_PATH_BYTES = 16 << 10;
 
-    /** Of the paths of all hits together. */
     private static final int MAX_CHARS = 2 << 20;
 
     /** The end of the year 9999. */
@@ -58,10 +56,10 @@ final class SearchResultMerger {
     private int clients;
     private int pieces;
 
-    /** @param turn its place in its agent's answer */
+    /** @param position the hit's index in its agent's response */
     private record Ranked(FoundView.Hit hit, FileNameSearchPattern.Fit fit, int turn) {}
 
-    /** @throws ApiException USAGE for a pattern or limit that is none */
+    /** @throws ApiException USAGE if the pattern or the limit is invalid */
     SearchResultMerger(FindApi.Search search) {
         this.limit = search.limit();
         try {
@@ -85,9 +83,9 @@ final class SearchResultMerger {
     }
 
     /**
-     * Reads the answer of one agent, no further than it needs to.
+     * Merges one agent's response, reading only up to the limits.
      *
-     * @param asked the pieces of its order
+     * @param requested the backups that the agent was asked to search
      */
     void answer(
             ClusterState state,

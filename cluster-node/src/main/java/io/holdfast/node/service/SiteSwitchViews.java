@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 public final class SiteSwitchViews {
     private SiteSwitchViews() {}
 
-    /** Of a move to a site. */
+    /** Returns what to expect if the given site became active. */
     public static OutlookView of(StateQueries lookup, Site to) {
         ClusterState state = lookup.state();
         List<StateQueries.Client> unbacked =
@@ -42,8 +42,8 @@ public final class SiteSwitchViews {
                 lookup.clients().size() - unbacked.size(),
                 critical,
                 waiting.size() - critical.size(),
-                // Nobody reads the other sources there. Where their backups lie is needed all the
-                // same.
+                // Skip the sources of clients that are not backed up there. Their storage must
+                // still be mapped.
                 ApiViewFactory.unmapped(lookup, to, c -> lookup.unbacked(c, to).isEmpty()),
                 RehearsalReports.inShort(all(state, Resource.Type.REHEARSAL)),
                 all(state, Resource.Type.SCHEDULE)
@@ -53,7 +53,7 @@ public final class SiteSwitchViews {
                         .toList());
     }
 
-    /** By which a site became active. One that went on alone has opened later epochs, which moved nothing. */
+    /** Returns the change that made the site active, ignoring later epochs that it opened while running alone. */
     public static Optional<StandingView.Change> change(List<EpochRecord> epochs, Site active) {
         return epochs.reversed().stream()
                 .takeWhile(e -> e.change().epoch().site() == active)
@@ -66,7 +66,7 @@ public final class SiteSwitchViews {
                                 e.change().operator()));
     }
 
-    /** Who can go and look at a site, by name. */
+    /** Returns a site's contact persons, sorted by name. */
     public static List<StandingView.Contact> contacts(ClusterState state, Site site) {
         return all(state, Resource.Type.CONTACT)
                 .map(ContactResource::of)

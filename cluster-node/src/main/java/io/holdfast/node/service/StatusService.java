@@ -59,7 +59,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the cluster's status as this node sees it. Asks stores and catalogs at once, bounded in time. */
+/** Builds the cluster's status as this node sees it. Queries stores and catalogs in parallel, with a timeout. */
 public final class StatusService {
     private static final long ASK_MILLIS = 2_000;
 
@@ -110,7 +110,7 @@ public final class StatusService {
         this.waits = waits;
     }
 
-    /** Where catalogs are read while this node answers by itself. */
+    /** Returns the site whose catalogs this node reads when it serves a query itself. */
     Site siteToRead(StateQueries lookup) {
         SiteStateMachineDriver c = controller;
         return c.state().mayCommand() ? lookup.state().epoch().site() : site;
@@ -123,12 +123,12 @@ public final class StatusService {
         var stores = CompletableFuture.supplyAsync(() -> stores(before), asking);
         var catalogs = CompletableFuture.supplyAsync(() -> catalogs(before), asking);
         watch.round();
-        // The rest is told as of the moment when these have answered.
+        // Read everything else after these have responded, so that it is current.
         CompletableFuture.allOf(stores, catalogs).join();
         ClusterState state = log.state();
         StateQueries lookup = StateQueries.in(state);
         SiteStateMachineDriver c = controller;
-        // In this order: a role that comes meanwhile must not be shown with the epoch before it.
+        // Read the role first, so that a new role is never shown with the previous epoch.
         String role = c.role();
         Epoch epoch = c.epoch();
         Site active = epoch.site();
@@ -207,7 +207,7 @@ public final class StatusService {
         }
         Site active = controller.epoch().site();
         if (active != site && !controller.serves()) {
-            // What it has done since may never have come here.
+            // Changes at the active site since it went silent may not have arrived.
             oldest = Math.min(oldest, watch.silentSince(active).orElse(oldest));
         }
         return Math.max(0, (now - oldest) / 1e6);
@@ -279,7 +279,10 @@ public final class StatusService {
                 version);
     }
 
-    /** The keys are what is said of those who do not answer in time: they must not drop out of sight. */
+    /**
+     * Runs the calls in parallel. Each entry's key is the fallback result for a timeout, so that nothing disappears from the
+     * status.
+     */
     private <T> List<T> ask(List<Map.Entry<T, Callable<T>>> questions) {
         List<T> answers = new ArrayList<>();
         try {
@@ -301,7 +304,7 @@ public final class StatusService {
         return answers;
     }
 
-    /** A line for each storage and catalog that this site would dial if it were active, and that does not answer. */
+    /** Returns a warning for each unreachable storage or catalog that this site would use if it were active. */
     List<String> deadHere() {
         StateQueries lookup = StateQueries.in(log.state());
         Map<String, BooleanSupplier> answers = new TreeMap<>();
@@ -333,7 +336,7 @@ public final class StatusService {
                 .toList();
     }
 
-    /** The stores of both sites, each once; asks them. One that is silent for two seconds is not reachable. */
+    /** Queries each store of both sites. A store that does not respond within two seconds is reported as unreachable. */
     public List<StatusView.Store> stores() {
         return stores(StateQueries.in(log.state()));
     }
@@ -432,7 +435,7 @@ public final class StatusService {
         return clients;
     }
 
-    /** What needs nobody, and is not as on every day. */
+    /** Returns notes on unusual conditions that need no immediate action. */
     private static List<String> notes(ClusterState state, List<StatusView.Store> stores) {
         List<String> notes = new ArrayList<>();
         if (state.hasOneSite()) {
@@ -488,7 +491,7 @@ public final class StatusService {
 
     // ---------------------------------------------------------------- reconcile
 
-    /** What became of the other site's return, as the active leader knows it. */
+    /** Returns the progress of the other site's return after a failover, as the active leader knows it. */
     ReconcileView reconcile() {
         ClusterState state = log.state();
         ShipStatus.CatchUp catchUp = shipping.at(site, watch).catchUp();
@@ -526,7 +529,7 @@ public final class StatusService {
                 : "CATCHUP";
     }
 
-    /** The other nodes that answered when they were asked last. */
+    /** Returns the other nodes that responded to the last poll. */
     List<NodeAddress> reachable() {
         return watch.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)

@@ -49,12 +49,12 @@ final class StoreVerifyService {
         this.peers = peers;
     }
 
-    /** Whole stores. */
+    /** Verifies all stores in full. */
     VerificationView verify(Requests.Verify request) {
         return ask(request, StoreGcClients.stores(StateQueries.in(log.state())), List.of());
     }
 
-    /** One piece, at every store that should have it. */
+    /** Verifies one backup in every store that should have it. */
     VerificationView verify(Requests.Verify request, CatalogRow row) {
         StateQueries lookup = StateQueries.in(log.state());
         Set<Endpoint> at = new HashSet<>();
@@ -118,7 +118,7 @@ final class StoreVerifyService {
         return stores.stream().filter(s -> s.name().equals(name)).map(Store::endpoint).toList();
     }
 
-    /** @param task of the store's pool */
+    /** @param task the verification task of the store's pool */
     private VerificationView.Store ask(
             Requests.Verify request, Store store, List<ChunkId> ids, PoolTaskClient task) {
         String site = store.site().word();
@@ -159,8 +159,8 @@ final class StoreVerifyService {
     }
 
     /**
-     * How many pieces a store lacks by the leader's cluster state. The store has judged by its own node's, which is behind after a
-     * start.
+     * Counts the backups that a store lacks according to the leader's state. The store's own check uses its node's state, which
+     * lags after a restart.
      */
     private int countLacking(Store store) throws RemoteException {
         List<ChunkId> proven =
@@ -172,7 +172,7 @@ final class StoreVerifyService {
         return proven.size() - held.cardinality();
     }
 
-    /** A store that lacks pieces has not ended: they may be on their way, and it is asked again. */
+    /** Marks the result as unfinished if backups are missing: they may still be in transit, so the caller polls again. */
     static VerificationView.Store lacking(VerificationView.Store read, int pieces) {
         if (pieces == 0) {
             return read;
@@ -195,8 +195,8 @@ final class StoreVerifyService {
     }
 
     /**
-     * Whose pieces these are. A job that has made a piece comes before one that ended early: what that one had
-     * sent is only its agent's word.
+     * Maps headers to backups and clients. A completed job takes precedence over one that ended early, whose header is only its
+     * agent's claim.
      */
     static List<VerificationView.Piece> named(StateQueries lookup, List<ChunkId> headers) {
         Map<ChunkId, VerificationView.Piece> known = new HashMap<>();

@@ -38,7 +38,7 @@ final class WalCheckpointAdopter {
         this.peers = peers;
     }
 
-    /** Adopts what the active site has of a job that was cut off. May be repeated. */
+    /** Adopts an interrupted job's last checkpoint from the active site's store. Idempotent. */
     void adoptCutOff(StateQueries lookup, JobRecord job) throws IOException {
         Endpoint storage = lookup.physical(JobPlanner.location(job.job())).endpoint();
         Search search =
@@ -74,7 +74,11 @@ final class WalCheckpointAdopter {
                         later));
     }
 
-    /** Adopts one of {@link #findReturned}. @return false while the active site's store lacks it */
+    /**
+     * Adopts a checkpoint from {@link #findReturned}.
+     *
+     * @return false if it has not yet reached the active site's store
+     */
     boolean adoptReturned(StateQueries lookup, PieceHeader checkpoint) throws IOException {
         Endpoint storage =
                 lookup.physical(Identifier.parse(checkpoint.record().location())).endpoint();

@@ -27,16 +27,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What the cluster state says of the WAL jobs of one source, and when the next one begins. Pure.
+ * The WAL jobs of one source, and the rules for when the next one starts. All lists are newest first. Pure.
  *
- * @param jobs newest first, without the adopted checkpoints
- * @param pieces the jobs that have made a backup, newest first, with those
- * @param bases the jobs that back up the server, however they have ended, newest first
- * @param server as {@code pgbase://main}
+ * @param jobs the WAL jobs, excluding adopted checkpoints
+ * @param pieces the WAL jobs that produced a backup, including adopted checkpoints
+ * @param bases the server's base backup jobs, whatever their outcome
+ * @param server for example {@code pgbase://main}
  */
 record WalJobRules(
         List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String server) {
-    /** While base backups bring no WAL, the pause before the next one grows fourfold from the first to the longest. */
+    /** While no WAL follows a base backup, the delay before the next one quadruples each time, up to {@link #MAX_BASE_DELAY}. */
     private static final Duration FIRST_BASE_PAUSE = Duration.ofSeconds(15);
 
     private static final Duration MAX_BASE_PAUSE = Duration.ofDays(1);
@@ -44,12 +44,15 @@ record WalJobRules(
     private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
     private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
 
-    /** Beyond so many jobs in an hour, the next one waits {@link #THROTTLED}: the cluster state keeps only so many. */
+    /** At this rate the next job waits {@link #THROTTLE_DELAY}, because the cluster state keeps a limited number of jobs. */
     private static final int MOST_PER_HOUR = 30;
 
     private static final Duration THROTTLED = Duration.ofMinutes(5);
 
-    /** After a job that was stopped early: whoever has cancelled it may need a moment without one, as for a rename. */
+    /**
+     * Delay after a job that was stopped early. The user may need a moment with no job running, for example to rename the
+     * client.
+     */
     private static final Duration AFTER_STOP = Duration.ofSeconds(30);
 
     private static final Duration FULL_LENGTH = Duration.ofMinutes(55);
@@ -71,7 +74,7 @@ record WalJobRules(
                 WalSource.baseOf(source));
     }
 
-    /** The jobs of one of the client's machines alone. Each machine's server has a history of its own. */
+    /** Restricts the jobs to one of the client's machines, since each machine's server has its own WAL history. */
     WalJobRules on(Site machine, ClientResource client) {
         Predicate<JobRecord> isOwn = job -> JobMachine.of(job, client) == machine;
         return new WalJobRules(
@@ -81,13 +84,13 @@ record WalJobRules(
                 server);
     }
 
-    /** The backup jobs of a client that a returned site has not ended with a backup, and when each began. */
+    /** Returns the start times, by id, of the client's backup jobs that a returned site did not complete. */
     static Map<UUID, Long> unfinishedAt(DivergenceReport report, ClusterState state, UUID client) {
         Map<UUID, Long> unfinished = new HashMap<>();
         report.jobs().stream()
                 .filter(job -> job.client().equals(client) && job.isBackup())
                 .forEach(job -> unfinished.put(job.job(), job.openedMicros()));
-        // The report lacks a job that was open at the fork, and still is there.
+        // The report omits a job that was open at the fork and is still open at that site.
         Set<String> sources = new HashSet<>();
         for (JobRecord job : state.jobsOf(client)) {
             if (job.isLog()
@@ -108,7 +111,7 @@ record WalJobRules(
         return bases.stream().filter(this::hasBase).findFirst();
     }
 
-    /** A job of several sources completes also if this one has failed. */
+    /** Checks the job's row, because a job with several sources completes even if this source failed. */
     private boolean hasBase(JobRecord job) {
         return job.row().filter(row -> NamedSourcePlanner.has(row, server)).isPresent();
     }
@@ -120,7 +123,7 @@ record WalJobRules(
                 .filter(job -> job.state() != JobState.OPEN && !hasBase(job));
     }
 
-    /** Whether there is a base backup that the last job to end could not use yet. */
+    /** Whether a base backup completed too late for the most recently ended WAL job. */
     boolean hasNewBase() {
         return jobs.stream()
                 .filter(job -> job.state() != JobState.OPEN)
@@ -133,8 +136,8 @@ record WalJobRules(
     }
 
     /**
-     * Whether the active site's machine was backed up since it took over. Until then it may have old data, and gets no base backup
-     * unasked.
+     * Whether the active site's machine was backed up since it took over. Until then it may have old data, and gets no
+     * automatic base backup.
      */
     boolean isOfActiveMachine(ClientResource client, Epoch epoch) {
         return client.drAddress().isEmpty()
@@ -184,13 +187,13 @@ record WalJobRules(
 
     boolean isDue(Epoch epoch, Instant now) {
         if (jobs.isEmpty()) {
-            return lastBase().isPresent() && !baseRuns(); // it would fail for want of a base backup
+            return lastBase().isPresent() && !baseRuns(); // a WAL job would fail without a base backup
         }
         JobRecord last = jobs.getFirst();
         if (open().isPresent() || baseRuns() && pieces.isEmpty()) {
             return false;
         }
-        // A base backup since then may be what the job has lacked.
+        // A new base backup may have fixed the last job's failure.
         if (!last.epoch().equals(epoch) || hasNewBase()) {
             return true;
         }
@@ -227,7 +230,7 @@ record WalJobRules(
         return pause.compareTo(LONGEST_RETRY) < 0 ? pause : LONGEST_RETRY;
     }
 
-    /** Why nothing is shipped while no job reports; empty where the next one is about to. */
+    /** Returns why no WAL is shipped while no job reports progress, or empty if the next job is about to. */
     Optional<String> obstacle() {
         if (jobs.isEmpty()) {
             return lastBase().isPresent()

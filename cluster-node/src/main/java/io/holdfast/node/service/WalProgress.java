@@ -9,7 +9,7 @@ import java.util.SequencedMap;
 
 /** The checkpoints that the agent of one WAL job has reported, and which of them the other site has. Thread-safe. */
 final class WalProgress {
-    /** While the other site is away, older ones are forgotten. */
+    /** While the other site is unreachable, older checkpoints are dropped. */
     private static final int MOST_PENDING = 64;
 
     private final SequencedMap<ChunkId, Instant> pending = new LinkedHashMap<>();
@@ -18,7 +18,7 @@ final class WalProgress {
     private Optional<Instant> protectedUntil = Optional.empty();
     private Instant said = Instant.MIN;
 
-    /** @param until by the database's clock; one that runs ahead must not hide a stop, so it counts as no later than {@code now} */
+    /** @param until by the database's clock; capped at {@code now}, so that a fast clock cannot hide a stall */
     synchronized void reported(ChunkId checkpoint, Instant until, Instant now) {
         if (until.equals(said)) {
             return;
@@ -35,12 +35,12 @@ final class WalProgress {
         }
     }
 
-    /** Oldest first. */
+    /** Returns the checkpoints not yet known to be at the other site, oldest first. */
     synchronized List<ChunkId> pending() {
         return List.copyOf(pending.keySet());
     }
 
-    /** The other site has this checkpoint, which has all that earlier ones have. */
+    /** Records that the other site has this checkpoint, which includes the data of all earlier ones. */
     synchronized void arrived(ChunkId checkpoint) {
         while (pending.containsKey(checkpoint)) {
             protectedUntil = Optional.of(pending.pollFirstEntry().getValue());

@@ -76,7 +76,7 @@ public final class WalShipping {
     private final OtherMachineProbe otherMachines;
     private final Map<UUID, WalProgress> progress = new ConcurrentHashMap<>();
 
-    /** Jobs that were cut off, and whose checkpoint is adopted if they had any. */
+    /** Interrupted jobs whose last checkpoint, if any, has been adopted. */
     private final Set<UUID> settled = ConcurrentHashMap.newKeySet();
 
     /** The dedup domain that each job stores in. */
@@ -108,9 +108,9 @@ public final class WalShipping {
     }
 
     /**
-     * The task of one leadership.
+     * Returns the periodic task for one leadership term.
      *
-     * @param stir keeps the node from resting while WAL is shipped
+     * @param keepAwake stops the node from idling while WAL is shipped
      */
     public Runnable rounds(Runnable stir, Consumer<Requests.Backup> startBackup) {
         leadsSince = clock.instant();
@@ -155,7 +155,7 @@ public final class WalShipping {
         try {
             step.run();
         } catch (IOException | ApiException e) {
-            LOG.debug("The WAL of client {} waits: {}", client, e.getMessage());
+            LOG.debug("WAL shipping for client {} is delayed: {}", client, e.getMessage());
         }
     }
 
@@ -167,7 +167,7 @@ public final class WalShipping {
                                 .isPresent()
                         && !hasServiceChanged(lookup.state(), job);
         if (!wanted || hasOldKeys(lookup, job) || lookup.state().draining().isPresent()) {
-            jobs.cancel(job); // it stores what the server has, and ends as complete
+            jobs.cancel(job); // the job stores the remaining WAL and completes
         }
         Progress said = journal.brief(job.id()).progress();
         if (said.getCheckpoint().size() != ChunkId.BYTES || said.getCoveredSecond() <= 0) {
@@ -237,7 +237,7 @@ public final class WalShipping {
                         .isPresent();
     }
 
-    /** Whether the newest job cannot be continued. A new leader learns that from the next one. */
+    /** Whether the newest job cannot be continued without a new base backup. A new leader learns this only from the next job. */
     private boolean needsBase(StateQueries lookup, WalJobRules rules) {
         return rules.jobs().stream()
                 .filter(job -> job.state() != JobState.OPEN)
@@ -277,7 +277,7 @@ public final class WalShipping {
         }
     }
 
-    /** None while the sites are apart, because a search would wait for the other one. */
+    /** Returns no reports unless replication is in SYNC, because a search would block on the other site. */
     private List<DivergenceReport> recentReturns(ClusterState state) {
         return state.reports().stream()
                 .filter(_ -> state.repl().mode() == ReplicationStatus.Mode.SYNC)
@@ -305,8 +305,7 @@ public final class WalShipping {
         }
         Optional<JobRecord> cut = unsettled(rules);
         if (cut.isPresent()) {
-            // A search of the store is spared where this leader has heard of no checkpoint since
-            // the job began.
+            // Skip the store search if this leader saw the whole job and it reported no checkpoint.
             if (cut.get().openedMicros() / 1000 <= leadsSince.toEpochMilli()
                     || progress.containsKey(cut.get().id())) {
                 adopter.adoptCutOff(lookup, cut.get());
@@ -350,7 +349,7 @@ public final class WalShipping {
         }
     }
 
-    /** The same view, with the state of its client's WAL. */
+    /** Adds the WAL shipping status to a client's view. */
     public ClientView described(ClientView view) {
         StateQueries lookup = StateQueries.in(log.state());
         List<ClientView.Wal> all =

@@ -34,7 +34,7 @@ public record WriteAckLogAdapter(
         return controller.lead();
     }
 
-    /** As the machine says where this site may command; elsewhere as the cluster state says. */
+    /** Taken from the site state machine while this site is in command, otherwise from the cluster state. */
     @Override
     public ReplicationState replication() {
         return controller.state().mayCommand()

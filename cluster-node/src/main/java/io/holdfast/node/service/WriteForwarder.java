@@ -14,36 +14,34 @@ import java.util.function.Supplier;
 final class WriteForwarder {
     private static final long POLL_MILLIS = 50;
 
-    /** What this node knows of who leads. */
+    /** This node's view of the current leadership. */
     interface Leadership {
         /** Whether this node leads, and may write. */
         boolean serves();
 
-        /** Another node that leads, and may be asked. */
+        /** Returns the leader, if it is another node and the request may be forwarded. */
         Optional<NodeApi> leader();
 
         /** Whether it is worth waiting for a leader. */
         boolean mayHaveOneSoon();
 
-        /** The refusal. */
+        /** Returns the error to throw when no leader is available. */
         ApiException cannotServe();
     }
 
     private final Leadership site;
     private final Duration patience;
 
-    /**
-     * @param patience how long a write waits
-     */
+    /** @param leaderTimeout how long a write waits for a leader */
     WriteForwarder(Leadership site, Duration patience) {
         this.site = site;
         this.patience = patience;
     }
 
     /**
-     * Does it once.
+     * Executes the write at most once.
      *
-     * @throws ApiException the refusal, certainly not done, when there is no leader in time
+     * @throws ApiException if no leader is found in time, in which case nothing was written
      */
     <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
         long end = System.nanoTime() + patience.toNanos();
