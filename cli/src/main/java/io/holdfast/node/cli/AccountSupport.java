@@ -48,22 +48,22 @@ import org.jspecify.annotations.Nullable;
 
 /** Shared code of the commands for users and tokens. Keys are generated and encrypted here; nodes receive nothing that they can decrypt. */
 final class AccountSupport {
-    /** What a role is, for the help. */
+    /** Help text for the options that take roles. */
     static final String ROLES =
             "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator; for some clients: ROLE:group=NAME, ROLE:domain=NAME; several with commas. Or data-owner, for the portal.";
 
-    /** A certificate that replaces another one begins so early, for clocks that disagree. */
+    /** How far a replacement certificate is backdated, to allow for clock skew. */
     private static final Duration EARLY = Duration.ofMinutes(1);
 
     private final ClusterClient cluster;
 
-    /** Read only where all are needed: there may be ten thousand. */
+    /** Fetched lazily, since there may be ten thousand accounts. */
     private final Supplier<List<AccountView>> all;
 
     private @Nullable String nodesKey;
     private final Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
 
-    /** An account with a new key, which is not sealed yet. */
+    /** An account with a new key that is not encrypted yet. */
     record Fresh(UserAccount account, AccountSecrets wallet) {}
 
     AccountSupport(ClusterClient cluster) {
@@ -77,7 +77,7 @@ final class AccountSupport {
         return known.all();
     }
 
-    /** The one of a name, if there is one. An older node answers with all. */
+    /** Returns the account with this name, if any. Filters again because an older node returns all accounts. */
     List<AccountView> called(String name) {
         return read(name).stream().filter(a -> a.name().equals(name)).toList();
     }
@@ -129,7 +129,10 @@ final class AccountSupport {
         }
     }
 
-    /** When the next certificate of a name begins: after all that are revoked, and after the one that it replaces. */
+    /**
+     * Returns the start of a new certificate's validity: after all revoked certificates of the name, and after the one it
+     * replaces.
+     */
     private Instant begin(String name, Optional<AccountView> old) {
         Instant wanted =
                 old.map(a ->
@@ -140,7 +143,7 @@ final class AccountSupport {
                         .orElse(now.minus(CertificateAuthority.EARLY));
         Instant begin = RevokeSupport.known(cluster).begin(subject(name), wanted);
         if (begin.isAfter(now)) {
-            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // replaced in this very second
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // wait until the new certificate is valid
         }
         return begin;
     }
@@ -153,7 +156,7 @@ final class AccountSupport {
         return PeerIdentity.OPERATOR + "/" + name;
     }
 
-    /** Makes a key, and has it certified. */
+    /** Generates a key pair and issues its certificate. */
     Fresh fresh(String name, Optional<AccountView> old, CertificateAuthority issuer, Duration life)
             throws IOException {
         KeyPair pair = EcKeys.generate(new SecureRandom());
@@ -174,7 +177,7 @@ final class AccountSupport {
                 AccountSecrets.of(pair.getPrivate(), cluster.context().identity()));
     }
 
-    /** The certificate of an account. A node's word is not taken for it: else a stolen one would have its own key certified. */
+    /** Returns an account's certificate after verifying it, so that a compromised node cannot get its own key certified. */
     static X509Certificate proved(AccountView account, CertificateAuthority issuer) {
         try {
             X509Certificate leaf = leaf(account);
@@ -195,7 +198,7 @@ final class AccountSupport {
         }
     }
 
-    /** The same key with the rights that the issuer gives. */
+    /** Issues a new certificate for the account's existing key, with the rights that {@code issuer} grants. */
     UserAccount certifiedAnew(AccountView old, CertificateAuthority issuer) {
         X509Certificate leaf = proved(old, issuer);
         try {
@@ -221,7 +224,7 @@ final class AccountSupport {
         return new UserAccount(old.id(), old.name(), Map.of(UserAccount.CHAIN, Pem.text(chain)));
     }
 
-    /** Renews the certificates of all users who are not revoked, and names them. Tokens end when they were meant to. */
+    /** Renews the certificates of all users who are not revoked, and returns their subjects. Tokens keep their expiry. */
     List<String> renew(CertificateAuthority issuer, Duration life) throws CertificateException {
         List<String> renewed = new ArrayList<>();
         for (AccountView user : users()) {
@@ -325,7 +328,7 @@ final class AccountSupport {
         return saved;
     }
 
-    /** Revokes an account's certificate, then removes it; so it can be repeated when it breaks off. */
+    /** Revokes an account's certificate, then deletes the account. In this order an interrupted call can be repeated. */
     Saved<AccountView> remove(AccountView account, String reason) {
         if (account.name().equals(cluster.context().operator())) {
             throw new CliException(
@@ -339,12 +342,12 @@ final class AccountSupport {
         return cluster.write(api -> api.deleteAccount(account.id()));
     }
 
-    /** The REST API of the node that people are sent to. */
+    /** Returns the REST endpoint of the node that users should connect to. */
     Endpoint best() {
         return cluster.look(cluster.context().nodes()).getFirst().node().rest();
     }
 
-    /** The first line of a file with a secret. */
+    /** Reads a secret from the first line of a file. */
     static String secret(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.exists(file)) {

@@ -24,7 +24,6 @@ import picocli.CommandLine.Parameters;
             "         holdfast ack-policy protection --reason 'audit season'"
         })
 final class AckPolicyCommand extends ApiCommand {
-    /** The two policies. */
     enum Policy {
         availability,
         protection

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class AgentEnroller {
     private AgentEnroller() {}
 
-    /** The keys of a new client, by what this operator has: a share of its dedup domain, or the passphrase. */
+    /** Creates a new client's keys from this operator's enrolment key for the dedup domain, or else with the passphrase. */
     static ClientKeys firstKeys(
             ClusterClient cluster,
             Resource client,
@@ -52,7 +52,7 @@ final class AgentEnroller {
                 : byPassphrase(cluster, client, passphraseFile, true);
     }
 
-    /** What lets this operator add clients to a dedup domain: their own share of it, or one that the passphrase opens. */
+    /** Returns the key needed to add clients to a dedup domain: the operator's own copy, or one derived with the passphrase. */
     static DomainEnrolmentKey share(
             ClusterClient cluster, Resource domainKey, @Nullable Path passphraseFile)
             throws IOException {
@@ -78,7 +78,7 @@ final class AgentEnroller {
         }
     }
 
-    /** Where a roaming agent first dials. The nodes then tell it of each other. */
+    /** Returns the endpoints that a roaming agent connects to first. It learns of other nodes from them. */
     static List<Endpoint> dialIns(ClusterClient cluster) {
         return cluster.context().nodes().stream()
                 .filter(node -> node.site() != Site.WITNESS)
@@ -115,7 +115,7 @@ final class AgentEnroller {
         }
     }
 
-    /** @param otherwise what a wrong passphrase means for the command */
+    /** @param consequence ends the error message for a wrong passphrase, such as "nothing was imported" */
     static ClientKeys unlock(
             ClusterClient cluster,
             Resource client,
@@ -151,11 +151,11 @@ final class AgentEnroller {
     }
 
     /**
-     * Makes a client's agents: their keys here, then the cluster state, then certificates by a node. A client that was refused
-     * leaves nothing.
+     * Creates the agents' keys locally, saves the client, then has a node issue the certificates. A refusal leaves nothing
+     * behind.
      *
-     * @param read the client, with the version that is replaced: whoever enrols it at the same time is refused, for of two new
-     *     secrets the cluster state would keep one, and backups made with the other could not be recovered
+     * @param current the client at the version to replace. This rejects a concurrent enrolment: only one of two new secrets
+     *     would be kept, and backups made with the other could not be recovered.
      */
     static Enrolled enrol(
             ClusterClient cluster, @Nullable Path clusterDir, ResourceView read, ClientKeys keys)
@@ -198,12 +198,12 @@ final class AgentEnroller {
         }
     }
 
-    /** Best effort: without its certificate a new client is of no use. */
+    /** Deletes a new client, which is useless without its certificate. Best effort. */
     private static void forget(ClusterClient cluster, UUID client) {
         try {
             cluster.write(api -> api.deleteResource(client));
         } catch (ApiException e) {
-            // It was not written, or stays and is listed; the first refusal says more.
+            // The client was never saved, or stays listed. The original error is more useful.
         }
     }
 }

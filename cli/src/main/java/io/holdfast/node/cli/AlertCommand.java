@@ -40,7 +40,7 @@ final class AlertCommand {
         return cluster.read(api -> api.resources(Resource.Type.ALERT.word()));
     }
 
-    /** Lists them. */
+    /** Lists the alerts. */
     @Command(
             name = "list",
             description = "List the alerts. Delivery failures appear in 'status'.",
@@ -77,7 +77,7 @@ final class AlertCommand {
         }
     }
 
-    /** Sends a test. */
+    /** Sends a test alert. */
     @Command(
             name = "test",
             description =
@@ -120,7 +120,7 @@ final class AlertCommand {
         }
     }
 
-    /** What is left to do after an alert was written. */
+    /** Returns the user's next steps after an alert was saved. */
     static List<String> toDo(ResourceView alert) {
         return List.of(
                 AlertSecretCipher.isMissing(alert.toResource())
@@ -131,7 +131,7 @@ final class AlertCommand {
                         : "Try it: holdfast alert test " + alert.name());
     }
 
-    /** The secret that {@code add} and {@code set} take. It leaves this process sealed. */
+    /** The secret option of {@code add} and {@code set}. The secret is encrypted before it leaves this process. */
     static final class Secret {
         @Option(
                 names = "--secret-file",
@@ -144,7 +144,7 @@ final class AlertCommand {
             return file != null;
         }
 
-        /** The same change, with a secret where one is given or needed. */
+        /** Adds the encrypted secret to a change, if one is given or required. */
         ApplyPlan.Change into(ApplyPlan.Change change, ClusterClient cluster, CommandOutput output)
                 throws IOException {
             Resource resource = change.resource().toResource();
@@ -209,7 +209,7 @@ final class AlertCommand {
                                         "Use --secret-file FILE."));
             }
             if (!Files.isReadable(file) || Files.isDirectory(file)) {
-                // Not by its name: that may be the secret itself.
+                // Do not print the file name: the user may have passed the secret itself.
                 throw new CliException(
                         ExitCode.USAGE,
                         "The file given with --secret-file cannot be read.",
@@ -221,7 +221,7 @@ final class AlertCommand {
             }
         }
 
-        /** Of the nodes that show a good certificate of this cluster. */
+        /** Returns the public keys of the reachable nodes by node id, after verifying their certificates. */
         private static Map<String, PublicKey> keys(
                 ClusterClient cluster, CommandOutput output, String alert) throws IOException {
             Map<String, PublicKey> keys = new TreeMap<>();

@@ -21,7 +21,7 @@ abstract class ApiCommand implements Callable<Integer> {
         }
     }
 
-    /** Whether the options ask for {@link #runItself}, which may need no cluster. */
+    /** Whether the options select {@link #runLocally}, which may need no cluster. */
     boolean readsBackupsItself() {
         return false;
     }

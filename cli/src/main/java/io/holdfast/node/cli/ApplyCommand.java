@@ -82,7 +82,7 @@ final class ApplyCommand extends ApiCommand {
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
-    /** What is shown of it in JSON. */
+    /** The JSON output. */
     private record Shown(
             List<Change> changes, List<String> onlyInTheRecord, ForecastView forecast) {}
 
@@ -145,13 +145,11 @@ final class ApplyCommand extends ApiCommand {
         return ForecastView.NOTHING;
     }
 
-    // ---------------------------------------------------------------- writing
-
     /**
-     * First what others may name, and clients that go: a new one may have their address. Then new clients with their
-     * agents, and last what else goes.
+     * Applies the plan in three steps. First come resources that others may refer to, and client removals, which free
+     * addresses; then new clients with their agents; then the other removals.
      *
-     * @param folders gets those of new agents
+     * @param folders receives the folders of new agents
      */
     private Saved<?> write(
             ClusterClient cluster, ApplyPlan plan, CommandOutput output, List<Path> folders)
@@ -228,14 +226,12 @@ final class ApplyCommand extends ApiCommand {
         Saved<InvitationIssuer.Agents> invited =
                 new InvitationIssuer(cluster, new InviteExpiryOption())
                         .agents(added, first, List.of(Site.LOCAL, Site.DR));
-        // At once: no token can be shown again, and the next client may fail.
+        // Print now: a token cannot be shown again, and the next client may fail.
         progress.note(invited.result().text());
         return new AgentEnroller.Enrolled(invited.with(invited.result().client()), List.of());
     }
 
-    // ---------------------------------------------------------------- text
-
-    /** {@code ~ client db1: group sales -> gold}. */
+    /** Formats a change, as in {@code ~ client db1: group sales -> gold}. */
     static String line(Change change) {
         String fields =
                 change.fields().stream()
@@ -247,7 +243,7 @@ final class ApplyCommand extends ApiCommand {
                 + (fields.isEmpty() ? "" : ": " + fields);
     }
 
-    /** What somebody has to do with the agents of a client that was changed, a line each. */
+    /** Returns the manual steps and consequences that follow from a change, one per line. */
     static List<String> toDo(Change change) {
         if (change.kind() == EditableResourceType.ALERT && change.verb() != Verb.REMOVE) {
             return AlertCommand.toDo(change.resource());

@@ -80,7 +80,7 @@ final class ApprovalCommand {
         return ExitCode.DONE;
     }
 
-    /** What is about one request. */
+    /** Base class of the commands that act on one request. */
     abstract static class OfOne extends ApiCommand {
         @Parameters(
                 index = "0",
@@ -160,7 +160,7 @@ final class ApprovalCommand {
         }
     }
 
-    /** Says yes. */
+    /** Approves a request. */
     @Command(
             name = "approve",
             description = "Approve a request. It runs as soon as it has two signatures.",
@@ -181,7 +181,7 @@ final class ApprovalCommand {
         }
     }
 
-    /** Says no. */
+    /** Rejects or withdraws a request. */
     @Command(
             name = "reject",
             description = "Reject a request, or withdraw your own. One rejection is enough.",
@@ -200,7 +200,7 @@ final class ApprovalCommand {
         }
     }
 
-    /** Asks to switch on. */
+    /** Requests that two-person approval be enabled. */
     @Command(
             name = "on",
             description =
@@ -216,7 +216,7 @@ final class ApprovalCommand {
         }
     }
 
-    /** Asks to switch off. */
+    /** Requests that two-person approval be disabled. */
     @Command(
             name = "off",
             description = "Disable two-person approval. This needs two approvers, too.",
@@ -231,7 +231,7 @@ final class ApprovalCommand {
         }
     }
 
-    /** Asks to be on the list. */
+    /** Requests that the caller become an approver. */
     @Command(
             name = "join",
             description = "Ask to become an approver. Two approvers must agree.",

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of checking the hash chain of an exported audit log.
  *
- * @param first number of its first entry
- * @param last number of the last one that follows from it
- * @param hash of that one
- * @param flaw why it is no chain from there on
+ * @param first the number of the first entry
+ * @param last the number of the last entry with an intact chain
+ * @param hash the hash of entry {@code last}
+ * @param flaw why the chain breaks after that entry, if it does
  */
 record AuditChainCheckResult(long first, long last, String hash, Optional<String> flaw) {
     /** Reads up to the end or the first flaw, one bounded line at a time. */

@@ -161,7 +161,7 @@ final class AuditCommand {
         }
     }
 
-    /** Proves the nodes' copies, or an export. */
+    /** Verifies the nodes' copies of the log, or an export. */
     @Command(
             name = "verify",
             description = {
@@ -187,7 +187,7 @@ final class AuditCommand {
                         "A head that was printed earlier: the log must still have it. With --file, the export must end with it, and no node is asked.")
         private @Nullable String head;
 
-        /** What was found. */
+        /** The JSON output. */
         record Verdict(boolean whole, String head, List<AuditProof> nodes, List<String> problems) {}
 
         @Override
@@ -302,7 +302,7 @@ final class AuditCommand {
         }
     }
 
-    /** Prints the lines as they are hashed. */
+    /** Prints the entries exactly as they were hashed. */
     @Command(
             name = "export",
             description =
@@ -331,7 +331,7 @@ final class AuditCommand {
                 throw new CliException(
                         ExitCode.USAGE, "There is no entry " + from + ".", "Entries count from 1.");
             }
-            // All from one node, or it might be of two chains.
+            // Read everything from one node, since two nodes may have different chains.
             Map.Entry<AuditApi, AuditPage> node =
                     cluster.read(api -> Map.entry(api, api.audit(AuditFilter.newest(1))));
             long last = Math.min(node.getValue().size(), to == null ? Long.MAX_VALUE : to);

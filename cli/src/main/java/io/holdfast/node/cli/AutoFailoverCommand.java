@@ -25,7 +25,6 @@ import picocli.CommandLine.Parameters;
             "Example: holdfast auto-failover off --reason maintenance"
         })
 final class AutoFailoverCommand extends ApiCommand {
-    /** The two positions of the switch. */
     enum Position {
         on,
         off
@@ -43,7 +42,6 @@ final class AutoFailoverCommand extends ApiCommand {
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private String reason = "";
 
-    /** The switch in words. */
     static String text(StatusView view) {
         return view.autoFailover() + ", requires " + view.autoFailoverRequires();
     }

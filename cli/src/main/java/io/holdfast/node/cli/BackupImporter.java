@@ -27,9 +27,12 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Imports those foreign backups that the cluster lacks, and sums them up. One that fails does not stop the others. Not thread-safe. */
+/**
+ * Imports the foreign backups that the cluster lacks, and prints a summary. A failure does not stop the other imports. Not
+ * thread-safe.
+ */
 final class BackupImporter {
-    /** What became of a backup. */
+    /** The outcome of importing one backup. */
     enum State {
         IMPORTED,
         IMPORTED_IN_PART,
@@ -37,7 +40,7 @@ final class BackupImporter {
         FAILED
     }
 
-    /** @param backup its id here; absent when it failed */
+    /** @param backup the backup's id in this cluster; null if the import failed */
     record Imported(
             String origin,
             String name,
@@ -57,7 +60,7 @@ final class BackupImporter {
     private final List<Imported> results = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
-    /** @param passphrase the caller wipes it */
+    /** @param passphrase wiped by the caller */
     BackupImporter(ClusterClient cluster, CommandOutput output, char[] passphrase) {
         this.cluster = cluster;
         this.output = output;
@@ -65,10 +68,10 @@ final class BackupImporter {
     }
 
     /**
-     * Imports one backup, unless it is there.
+     * Imports one backup, unless it was imported before.
      *
-     * @param keep how long from now retention leaves it alone
-     * @return its id here; empty when it failed
+     * @param keep how long from now the backup is exempt from expiry
+     * @return the backup's id in this cluster; empty if the import failed
      */
     Optional<UUID> add(
             Resource client, ForeignBackup backup, Duration keep, @Nullable Long expiryMicros)
@@ -107,7 +110,8 @@ final class BackupImporter {
             return record(client, backup, State.FAILED, null, String.valueOf(job.message()));
         }
         boolean whole = job.state() == JobView.State.COMPLETE;
-        // Relative paths count from the root, which its program's own listing may not show.
+        // Report the sources: relative paths are placed under the root, which the original tool's
+        // listing may not show.
         UUID id = Objects.requireNonNull(job.piece());
         byOrigin.put(backup.origin(), id);
         String sources = String.join(", ", cluster.read(api -> api.piece(id)).sources());
@@ -119,7 +123,7 @@ final class BackupImporter {
                 sources + " imported " + (whole ? "" : "in part ") + "as " + id);
     }
 
-    /** Every catalog must answer, or a backup could be imported twice. */
+    /** Returns the ids of a client's backups by origin. Every catalog must answer, or a backup could be imported twice. */
     private Map<String, UUID> importedBefore(UUID client) {
         return PagedPieceFetcher.of(
                         client.toString(),
@@ -180,7 +184,7 @@ final class BackupImporter {
         return Optional.ofNullable(id);
     }
 
-    /** Notes something that was not brought over. */
+    /** Reports something that could not be imported. */
     void warn(String sentence) {
         warnings.add(sentence);
         output.note(sentence);

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 
 /** Base class of the commands that decrypt backups on this machine. */
 abstract class BackupReadCommand implements Callable<Integer> {
-    /** What a command's help says of its backup. */
+    /** Help text for the parameter that selects a backup. */
     static final String BACKUP =
             "CLIENT:/PATH for the newest backup of that, or a backup's id or id prefix, or ID:/PATH.";
 
@@ -44,13 +44,13 @@ abstract class BackupReadCommand implements Callable<Integer> {
         }
     }
 
-    /** Refuses what is wrong with the command line, before a store is read or the passphrase asked for. */
+    /** Validates the command line before any store is read or the passphrase is requested. */
     void check(CommandOutput output) throws IOException {}
 
     /** Runs the command and returns its exit code. */
     abstract int run(BackupReader backups, CommandOutput output) throws Exception;
 
-    /** Finds a backup, and says which it is. */
+    /** Finds a backup, and prints which one was selected. */
     static BackupSelection choose(
             BackupReader backups, String text, @Nullable String at, CommandOutput output)
             throws IOException {
@@ -60,9 +60,9 @@ abstract class BackupReadCommand implements Callable<Integer> {
     }
 
     /**
-     * Prints what a backup lacks, by its manifest and its catalog row.
+     * Prints what a backup lacks, according to its manifest and its catalog row.
      *
-     * @param paths those that are read, below the backup's root; none for all
+     * @param paths the paths being read, relative to the backup's root; empty for all
      * @return the number of warnings
      */
     static int warnOfOmissions(
@@ -88,7 +88,7 @@ abstract class BackupReadCommand implements Callable<Integer> {
         return warnings.size();
     }
 
-    /** The chosen path is not in its backup. */
+    /** Returns the error for a selected path that the backup does not contain. */
     static CliException notInBackup(BackupSelection choice) {
         return new CliException(
                 ExitCode.FAILED,

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Where a command that decrypts backups itself takes them from, and with which keys. */
+/** The options that select the backup source and the keys for commands that decrypt locally. */
 final class BackupReadOptions {
-    /** What the help says of the option that makes a command decrypt names itself. */
+    /** Help text for the option that decrypts file names locally instead of on an agent. */
     static final String NO_AGENT =
             "Decrypt the names here, with the passphrase: for a client that is gone.";
 
@@ -37,7 +37,7 @@ final class BackupReadOptions {
                     "With --store: a node's mbr.json. Needed only for a store of release 0.2.")
     private @Nullable Path mbr;
 
-    /** Whether an option is given of which an agent could make no use. */
+    /** Whether an option is given that only applies to local decryption. */
     boolean excludeAgent() {
         return stores.isGiven() || agentConfig != null;
     }

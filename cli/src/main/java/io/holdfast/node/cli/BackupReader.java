@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens the backups of a {@link BackupSource} with a client's own keys, or with the passphrase, which it asks for once. Not thread-safe. */
 final class BackupReader implements Closeable {
-    /** So many entries fit the heap of a short command. */
+    /** Keeps a listing within the small heap of a command. */
     private static final int MOST_LISTED = 100_000;
 
     private final BackupSource source;
@@ -45,14 +45,17 @@ final class BackupReader implements Closeable {
     private final List<PieceReader> opened = new ArrayList<>();
     private char @Nullable [] passphrase;
 
-    /** @param source closed with this */
+    /** @param source closed when this reader is closed */
     BackupReader(BackupSource source, @Nullable Path passphraseFile, @Nullable ClientKeys own) {
         this.own = own;
         this.source = source;
         this.passphraseFile = passphraseFile;
     }
 
-    /** Asks for the passphrase before a backup is chosen, since marks and names decide that. */
+    /**
+     * Reads the cluster state, which may prompt for the passphrase. Call before selecting a backup: its marks and client names
+     * affect the selection.
+     */
     void readClusterState() throws IOException {
         source.readClusterState(own == null ? Optional.of(passphrase()) : Optional.empty());
     }
@@ -68,14 +71,14 @@ final class BackupReader implements Closeable {
         return source;
     }
 
-    /** The backups of a client, or else all that these keys may open; newest first. */
+    /** Returns a client's backups or, for null, all that the keys can open; newest first. */
     List<PieceView> all(@Nullable String client) {
         return source.of(client == null && own != null ? own.client().toString() : client);
     }
 
     /**
-     * As {@link BackupSource#find}, but passes over the imported jobs that lack the path. Their sources may be only folders above what they
-     * hold, and a bare store does not know them at all.
+     * Like {@link BackupSource#find}, but skips imported backups that lack the path. Their listed sources may be mere parents
+     * of what they contain, and a bare store does not list sources at all.
      */
     BackupSelection find(String text, @Nullable String at, Consumer<String> note)
             throws IOException {
@@ -123,7 +126,7 @@ final class BackupReader implements Closeable {
         return CatalogRecord.importSeries(backup.piece(), backup.dataPiece(), backup.optional());
     }
 
-    /** What a restore or a listing needs of a backup. */
+    /** The header, key and storage needed to restore or list a backup. */
     record Unlocked(ChunkId header, PieceKey key, JobStorage storage) {}
 
     Unlocked unlock(PieceView backup) throws IOException {
@@ -150,14 +153,14 @@ final class BackupReader implements Closeable {
         }
     }
 
-    /** Closed with this. */
+    /** Opens a backup. The result is closed when this reader is closed. */
     PieceReader open(PieceView backup) throws IOException {
         Unlocked piece = unlock(backup);
         opened.add(PieceReader.open(piece.storage(), piece.key(), piece.header()));
         return opened.getLast();
     }
 
-    /** What an agent would list of a backup. */
+    /** Lists a backup's entries in the same form as an agent does. */
     List<EntryView> list(PieceView backup, String path, boolean recursive) throws IOException {
         Unlocked piece = unlock(backup);
         List<EntryView> entries = new ArrayList<>();

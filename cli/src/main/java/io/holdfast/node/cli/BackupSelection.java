@@ -28,14 +28,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's selection of a backup and a path in it: an id, an id prefix, or {@code CLIENT:/PATH} for the newest backup that contains
- * the path.
+ * A user's selection of a backup and a path in it: an id, an id prefix, or {@code CLIENT:/PATH} for the newest backup that
+ * contains the path.
  *
- * @param path below the piece's root; empty for all of it
- * @param remarks what the user must know of the choice, such as the newer backups that were skipped
+ * @param path relative to the backup's root; empty for the whole backup
+ * @param remarks notes for the user, such as which newer backups were skipped
  */
 record BackupSelection(PieceView piece, String path, List<String> remarks) {
-    /** What a command's help says of it. */
+    /** Help text for the parameter that selects a backup. */
     static final String HELP =
             "The id of a backup or of its job, an id prefix, ID:/PATH, or CLIENT:/PATH"
                     + " for the newest backup of that. For a database: CLIENT:postgres://orders.";
@@ -48,9 +48,9 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /**
-     * Finds it.
+     * Resolves the user's text to a backup and path.
      *
-     * @param at no newer backup than of this time, see {@link TimeOptions}; absent: the newest
+     * @param at the latest backup time to consider, see {@link TimeOptions}; null for no limit
      */
     static BackupSelection find(ClusterClient cluster, String text, @Nullable String at) {
         int colon = text.indexOf(':');
@@ -105,7 +105,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                 cluster::note);
     }
 
-    /** All of a backup that {@code text} names by its id. */
+    /** Selects the whole of a backup that {@code text} names by id. Rejects {@code --at}. */
     static BackupSelection named(PieceView piece, String text, @Nullable String at) {
         if (at != null) {
             throw new CliException(
@@ -174,7 +174,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                 || !ID_PREFIX.matcher(name).matches();
     }
 
-    /** A path of this piece, named as it was on the client. */
+    /** Selects a path in this backup, given as it was on the client. */
     BackupSelection at(String meant) {
         return new BackupSelection(
                 piece,
@@ -198,7 +198,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
         return ID_PREFIX.matcher(text).matches();
     }
 
-    /** @throws CliException when the ids of several begin with this text */
+    /** @throws CliException if the prefix matches several backups */
     static Optional<PieceView> onlyOneBeginningWith(String text, Stream<PieceView> pieces) {
         String prefix = Letters.lower(text);
         List<PieceView> found =
@@ -236,7 +236,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                                 "See: holdfast backups."));
     }
 
-    /** The newest of a client's backups, which come newest first, that has a path. */
+    /** Selects the newest backup that contains a path. {@code backups} must be ordered newest first. */
     static BackupSelection newest(
             String name,
             Stream<PieceView> backups,
@@ -317,14 +317,14 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                         });
     }
 
-    /** The backups of a source that may be chosen without their id, newest first. */
+    /** Returns the backups of a source that are eligible for automatic selection, newest first. */
     static List<BackupSelection> allowed(ClusterClient cluster, UUID client, String source) {
         BackupQuery query = query(source);
         return having(
                 backupsOf(cluster, client).filter(backup -> query.allows(backup.facts())), source);
     }
 
-    /** The backups of a client that may have a path, newest first. */
+    /** Returns a client's backups that may contain a path, newest first. */
     static List<BackupSelection> having(ClusterClient cluster, UUID client, String meant) {
         return having(backupsOf(cluster, client), meant);
     }
@@ -337,7 +337,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                                 true, api -> PagedPieceFetcher.known(api, filter, cluster::note)));
     }
 
-    /** Whether its data is still kept. */
+    /** Whether the backup's data is still stored. */
     static boolean exists(PieceView backup) {
         return !backup.facts().isGone();
     }
@@ -351,12 +351,12 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                 .toList();
     }
 
-    /** What is meant, as a path on the client. */
+    /** Returns the selected path as it was on the client. */
     String absolutePath() {
         return path.isEmpty() ? piece.root() : join(piece.root(), path);
     }
 
-    /** Says which backup this is, and which newer one was passed over. */
+    /** Prints which backup was selected, and its warnings. */
     void tell(CommandOutput output) {
         output.note(
                 "From the backup of "
@@ -367,7 +367,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
         warnings().forEach(output::note);
     }
 
-    /** What speaks against this backup, and which newer ones were skipped. */
+    /** Returns the warnings about this backup, and about newer ones that were skipped. */
     List<String> warnings() {
         BackupFacts facts = piece.facts();
         List<String> warnings = new ArrayList<>();
@@ -386,7 +386,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
         return warnings;
     }
 
-    /** The named source that is meant; empty when files are. */
+    /** Returns the selected named source, such as a database; empty if files are selected. */
     Optional<Source> named() {
         return Source.at(path.isEmpty() ? piece.root() : "/" + path)
                 .filter(piece.sources()::contains)
@@ -394,9 +394,9 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /**
-     * What is to be restored, below the piece's root: the path itself, or what is named of it.
+     * Returns the paths to restore, relative to the backup's root: the includes, or else the selected path.
      *
-     * @param named as it was on the client, as ls shows it, or below the path
+     * @param includes each absolute, as {@code ls} shows it, or relative to the selected path
      */
     List<String> within(List<String> named) {
         if (named.isEmpty()) {
@@ -425,7 +425,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
         return path + "/" + name;
     }
 
-    /** A path as it is below a source; empty when it is not there. */
+    /** Returns {@code path} relative to {@code source}; empty if it is outside. */
     static Optional<String> below(String source, String path) {
         String root = source.endsWith("/") ? source : source + "/";
         String whole = path.endsWith("/") && path.length() > 1 ? path.replaceAll("/+$", "") : path;

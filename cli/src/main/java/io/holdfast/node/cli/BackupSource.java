@@ -17,16 +17,16 @@ interface BackupSource extends Closeable {
     /** See {@link BackupSelection#find}. */
     BackupSelection find(String text, @Nullable String at);
 
-    /** Those of a client, by name or id, or else of all; newest first. */
+    /** Returns the backups of a client, given by name or id, or of all clients for null; newest first. */
     List<PieceView> of(@Nullable String client);
 
-    /** Adds what the cluster state knows to the backups of a bare store. */
+    /** Adds labels and client names from the cluster state to the backups of a bare store. */
     default void readClusterState(Optional<char[]> passphrase) {}
 
     PieceHeader header(PieceView backup) throws IOException;
 
     FrameSource frames(PieceView backup);
 
-    /** The recovery key of a dedup domain. */
+    /** Decrypts the recovery key of a dedup domain. */
     RecoveryKey unlock(UUID domain, char[] passphrase) throws IOException, WrongPassphrase;
 }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Shows the catalog. */
+/** Lists the backups in the catalog or in a store. */
 @Command(
         name = "backups",
         aliases = "pieces",

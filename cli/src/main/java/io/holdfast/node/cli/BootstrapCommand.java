@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {BootstrapCommand.Build.class},
         footer = {"", "Example: holdfast bootstrap build db1 --source /srv --out db1.run"})
 final class BootstrapCommand {
-    /** Gives {@code build} the fields of a client, in a tree of commands that has it. */
+    /** Adds the client fields as options of {@code bootstrap build}, if the command tree contains it. */
     static void addFields(CommandLine holdfast) {
         Optional.ofNullable(holdfast.getSubcommands().get("bootstrap"))
                 .map(group -> group.getSubcommands().get("build"))
@@ -49,7 +49,7 @@ final class BootstrapCommand {
                                         .collect(Collectors.toSet())));
     }
 
-    /** Writes the file. */
+    /** Writes the installer. */
     @Command(
             name = "build",
             description = {
@@ -101,7 +101,7 @@ final class BootstrapCommand {
             List<Path> unfinished = new ArrayList<>();
             try {
                 for (Path file : files) {
-                    unfinished.add(create(file)); // before the record is changed
+                    unfinished.add(create(file)); // before the cluster state is changed
                 }
                 Saved<InvitationIssuer.Agents> invited =
                         new InvitationIssuer(cluster, validity)
@@ -155,7 +155,7 @@ final class BootstrapCommand {
             }
         }
 
-        /** Its agents that run go on as they are. Only a client that was revoked gets a new secret. */
+        /** Loads an existing client without affecting its running agents. Only a revoked client gets a new secret. */
         private ClientCommand.Keyed known(ClusterClient cluster) throws IOException {
             ResourceView view =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
@@ -178,7 +178,7 @@ final class BootstrapCommand {
         }
     }
 
-    /** The file for a client's own machine, then the one for its stand-in. */
+    /** Returns the installer paths: the client's own, then its stand-in's, if any. */
     private static List<Path> files(@Nullable Path out, ClientResource client) {
         Path own = out != null ? out : Path.of(client.name() + ".run");
         String standIn = String.valueOf(own.getFileName()).replaceFirst("(\\.run)?$", "-dr$1");

@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
 final class BucketCommands {
     private BucketCommands() {}
 
-    /** Names a bucket, and how to get there. */
+    /** Base class with the options that locate a bucket and give access to it. */
     abstract static class AtBucket implements Callable<Integer> {
         @Parameters(
                 index = "0",
@@ -97,7 +97,7 @@ final class BucketCommands {
 
         @Spec private CommandSpec spec = CommandSpec.create();
 
-        /** @param before what the store has had; it stays wherever no option says otherwise */
+        /** @param previous the store's current settings, used for the options that are not given */
         BucketSettings settings(Optional<BucketSettings> before) {
             return new BucketSettings(
                     BucketLocation.parse(location),
@@ -142,7 +142,7 @@ final class BucketCommands {
                 throw new CliException(
                         ExitCode.REFUSED, String.valueOf(e.getMessage()), "Nothing was changed.");
             } catch (FileSystemException e) {
-                throw e; // the command has words for these
+                throw e; // reported by the top-level error handler
             } catch (IOException e) {
                 throw new CliException(
                         ExitCode.FAILED, ErrorText.of(e) + ".", "Fix that, and run this again.");
@@ -150,7 +150,7 @@ final class BucketCommands {
         }
     }
 
-    /** Gives a node's store a bucket. */
+    /** Attaches a bucket to a node's store. */
     @Command(
             name = "attach",
             description = {
@@ -246,7 +246,7 @@ final class BucketCommands {
             }
         }
 
-        /** This command is how damaged settings are written anew. */
+        /** Treats corrupt settings as absent, since this command is the way to rewrite them. */
         private static Optional<BucketSettings> before(Path store) throws IOException {
             try {
                 return BucketSettingsFile.settings(store);
@@ -256,7 +256,7 @@ final class BucketCommands {
         }
     }
 
-    /** Makes a store's folder of its bucket. */
+    /** Rebuilds a store's folder from its bucket. */
     @Command(
             name = "fetch",
             description = {

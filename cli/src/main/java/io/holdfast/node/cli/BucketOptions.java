@@ -37,7 +37,7 @@ final class BucketOptions {
             description = "For a bucket: the certificates to trust, as PEM.")
     private @Nullable Path authorities;
 
-    /** For a store that is only read. */
+    /** Returns the settings for read-only access to a bucket. */
     BucketSettings settings(String location) {
         return new BucketSettings(
                 BucketLocation.parse(location),

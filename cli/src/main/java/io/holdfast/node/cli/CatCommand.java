@@ -96,7 +96,7 @@ final class CatCommand extends BackupReadCommand {
         List<String> paths = choice.within(List.of());
         int omissions = warnOfOmissions(choice.piece(), piece, paths, output);
         ManifestEntry entry = piece.entry(choice.path()).orElseThrow(() -> notInBackup(choice));
-        // A file that is in the backup is whole, whatever the catalog says of others.
+        // A single file is complete even if the catalog reports that others were omitted.
         boolean whole =
                 archive == null
                         ? OmissionReport.of(piece, paths).omissions().isEmpty()

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 final class CatalogCommand {
     private CatalogCommand() {}
 
-    /** Where a catalog is served: the option {@code --node}, and the way to DR that the catalog needs. */
+    /** The option {@code --node}, which selects the node that serves a catalog. */
     static final class NodeOption {
         private static final Duration OPENS = Duration.ofSeconds(60);
 
@@ -36,7 +36,7 @@ final class CatalogCommand {
                         "The node of the local site that serves it, instead of --address. It starts automatically, with an embedded database.")
         private @Nullable String node;
 
-        /** Gives the fields of a catalog the address of the node that was named. */
+        /** Sets the catalog's address field from {@code --node}, if given. */
         void into(Map<String, String> given, ClusterClient cluster) {
             if (node == null) {
                 return;
@@ -56,7 +56,7 @@ final class CatalogCommand {
                             .toString());
         }
 
-        /** The Replication row that leads a catalog into the combined one; empty where there is a row, or no DR. */
+        /** Returns the Replication row that maps a catalog to DR's combined catalog; empty if the row exists or there is no DR. */
         static Optional<ResourceView> wayToDr(ResourceView written, ClusterClient cluster) {
             CatalogResource catalog = CatalogResource.of(written.toResource());
             if (catalog.combined()
@@ -78,7 +78,11 @@ final class CatalogCommand {
                                     0));
         }
 
-        /** Waits until the node that was named serves the catalog. @return false when it has not begun to in time */
+        /**
+         * Waits until the selected node serves the catalog.
+         *
+         * @return false on timeout
+         */
         boolean isServed(String catalog, ClusterClient cluster, CommandOutput output) {
             if (node == null) {
                 return true;
@@ -117,11 +121,11 @@ final class CatalogCommand {
             footer = {"", "Example: holdfast catalog list --json"})
     static final class Listing extends ApiCommand {
         /**
-         * A catalog in a list.
+         * One row of the listing.
          *
-         * @param node that has its address; absent when none has
-         * @param clients whose new backups it lists
-         * @param pieces absent while it does not answer
+         * @param node the node at the catalog's address; null if there is none
+         * @param clients the number of clients whose new backups go to this catalog
+         * @param pieces the number of backups; null while the catalog is unreachable
          */
         private record Listed(
                 @JsonUnwrapped ResourceView catalog,

@@ -64,7 +64,7 @@ final class CertificatesCommand extends ApiCommand {
         return table.toString();
     }
 
-    /** Renews all but the agents'. */
+    /** Renews the certificates of nodes, users and the calling operator. */
     @Command(
             name = "renew",
             description =
@@ -85,7 +85,7 @@ final class CertificatesCommand extends ApiCommand {
 
         @Spec private CommandSpec spec = CommandSpec.create();
 
-        /** The own one first, without any node: it may have ended. */
+        /** Renews the caller's own certificate first and locally, since it may have expired. */
         @Override
         public Integer call() throws Exception {
             CommandOutput output =

@@ -9,12 +9,12 @@ import java.util.List;
 record ChangeImpactPrinter(ForecastView forecast) {
     private static final int SHOWN = 20;
 
-    /** Asks the leader. */
+    /** Fetches the forecast for the changes from the leader. */
     static ChangeImpactPrinter of(ClusterClient cluster, Requests.Changes changes) {
         return new ChangeImpactPrinter(cluster.write(api -> api.forecast(changes)));
     }
 
-    /** One sentence for each thing that somebody would miss; empty when there is none. */
+    /** Returns one sentence for each loss that the changes would cause. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         forecast.ending()
@@ -47,7 +47,7 @@ record ChangeImpactPrinter(ForecastView forecast) {
         return lines;
     }
 
-    /** The same and what would be weaker, a line each, the first so many. */
+    /** Formats the losses and weakened protections, one per line, up to {@link #MAX_LINES_SHOWN}. */
     String text() {
         List<String> lines = lines();
         lines.addAll(forecast.weaker());
@@ -61,7 +61,7 @@ record ChangeImpactPrinter(ForecastView forecast) {
         return text.toString();
     }
 
-    /** What the cluster state would refuse, a line each. */
+    /** Formats the changes that the cluster would refuse, one per line. */
     String refusals() {
         StringBuilder text = new StringBuilder();
         forecast.refused().stream()
@@ -75,7 +75,7 @@ record ChangeImpactPrinter(ForecastView forecast) {
         return text.toString();
     }
 
-    /** Goes on when the cluster state takes the changes, and who asks for them wants what they cost. */
+    /** Throws unless the cluster would accept the changes and the user confirms any losses. */
     void accept(ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
         if (!forecast.refused().isEmpty()) {
             throw new CliException(
@@ -86,7 +86,7 @@ record ChangeImpactPrinter(ForecastView forecast) {
         if (!text().isEmpty()) {
             output.note(text().strip());
         }
-        // What is only weaker is told, not asked about: it can be set back.
+        // Weakened protection is reported but needs no confirmation, since it can be reverted.
         if (!lines().isEmpty()) {
             confirmation.require(
                     cluster.context().name(), "Lines marked ! show what would be lost.", output);

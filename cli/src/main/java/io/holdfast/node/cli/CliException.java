@@ -5,7 +5,7 @@ final class CliException extends RuntimeException {
     private final int exitCode;
     private final String next;
 
-    /** With an exit code of {@link ExitCode}. */
+    /** @param exitCode one of {@link ExitCode} */
     CliException(int exitCode, String message, String next) {
         super(message);
         this.exitCode = exitCode;

@@ -22,17 +22,17 @@ final class CliFormat {
 
     private CliFormat() {}
 
-    /** {@code 999 B}, {@code 1.5 MB}: powers of 1000. */
+    /** Formats a size in powers of 1000: {@code 999 B}, {@code 1.5 MB}. */
     static String bytes(long bytes) {
         return Sizes.of(bytes);
     }
 
-    /** {@code 12,345}. */
+    /** Formats a count as {@code 12,345}, or {@code ?} if it is negative. */
     static String count(long number) {
         return number < 0 ? "?" : String.format(Locale.ROOT, "%,d", number);
     }
 
-    /** {@code 0.42 s}, {@code 12.3 s}, {@code 4 m 05 s}, {@code 2 h 10 m}, {@code 3 d 4 h}. */
+    /** Formats a duration: {@code 0.42 s}, {@code 12.3 s}, {@code 4 m 05 s}, {@code 2 h 10 m}, {@code 3 d 4 h}. */
     static String seconds(double seconds) {
         if (seconds < 10) {
             return String.format(Locale.ROOT, "%.2f s", seconds);
@@ -49,12 +49,12 @@ final class CliFormat {
                 : d.toDays() + " d " + d.toHoursPart() + " h";
     }
 
-    /** {@code 700 ms} or {@link #seconds}. */
+    /** Formats a duration as {@code 700 ms}, or from one second up like {@link #seconds}. */
     static String millis(long millis) {
         return millis < 1000 ? millis + " ms" : seconds(millis / 1000.0);
     }
 
-    /** Local time to the second; a dash for none. */
+    /** Formats a local time to the second; a dash for null. */
     static String time(@Nullable Moment moment) {
         return moment == null
                 ? "-"
@@ -64,7 +64,7 @@ final class CliFormat {
                                 .atZone(ZoneId.systemDefault()));
     }
 
-    /** {@code : RPO at risk since 2026-11-22T10:00:00Z, 12 changes, 3.4 MB}; nothing for none. */
+    /** Formats a suffix like {@code : RPO at risk since 2026-11-22T10:00:00Z, 12 changes, 3.4 MB}; empty for null. */
     static String atRisk(@Nullable RpoAtRisk risk) {
         return risk == null
                 ? ""
@@ -78,7 +78,7 @@ final class CliFormat {
                         + bytes(risk.bytes());
     }
 
-    /** {@code -rw-r--r--} of a type and permission bits. */
+    /** Formats a file type and permission bits like {@code -rw-r--r--}. */
     static String mode(String type, int mode) {
         char kind =
                 switch (type) {
@@ -99,7 +99,7 @@ final class CliFormat {
 
     /** Lines with aligned columns. A header that begins with {@code >} is right-aligned. */
     static final class Table {
-        /** A longer cell widens its own row alone: a client chooses its paths. */
+        /** A longer cell widens only its own row, since clients control the length of their paths. */
         private static final int WIDEST = 200;
 
         private final List<String> header = new ArrayList<>();

@@ -64,7 +64,7 @@ final class ClientCommand {
     /** A client, with the keys that its agents are to get. */
     record Keyed(ResourceView view, ClientKeys keys) {}
 
-    /** Gives the fields of a new client their defaults. */
+    /** Fills in the defaults of a new client's fields. */
     static Map<String, String> completed(
             Map<String, String> given, String name, ClusterClient cluster) {
         given.putIfAbsent("address", name);
@@ -127,7 +127,7 @@ final class ClientCommand {
                         "Back up an appliance's settings and tag. Short for --source "
                                 + ClientResource.SETTINGS
                                 + ".")
-        @SuppressWarnings("UnusedVariable") // it is read as --source
+        @SuppressWarnings("UnusedVariable") // the preprocessor turns it into --source
         private @Nullable String method;
 
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
@@ -191,7 +191,7 @@ final class ClientCommand {
             return new ClientImport(cluster, output, wishes).run(file);
         }
 
-        /** Those of a client, but for those that have a default. */
+        /** Adds the client fields as options. Those with a default are optional. */
         static void addFields(CommandSpec command) {
             ResourceFieldOptions.add(
                     command,
@@ -221,7 +221,7 @@ final class ClientCommand {
                             .toResource());
         }
 
-        /** The client that a command's fields describe, with its first keys. Nothing but a private key is written yet. */
+        /** Builds a new client and its keys from the command's options. Saves nothing yet, except a private dedup domain's key. */
         static Keyed fresh(
                 ClusterClient cluster,
                 CommandSpec spec,
@@ -381,7 +381,7 @@ final class ClientCommand {
                 "See: holdfast client list.");
     }
 
-    /** Enrols a client's agents anew. */
+    /** Re-enrols a client's agents. */
     @Command(
             name = "enrol",
             description = {
@@ -429,7 +429,7 @@ final class ClientCommand {
 
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
-        /** The one site that is meant, if not all are. */
+        /** Returns the single site that the options select; empty for both. */
         private Optional<Site> only(ClusterClient cluster, Resource client) {
             if (site == null && drAddress == null) {
                 return Optional.empty();
@@ -517,7 +517,7 @@ final class ClientCommand {
         }
     }
 
-    /** Ends a client's backups. */
+    /** Stops backing up a client. */
     @Command(
             name = "retire",
             description =
@@ -552,9 +552,9 @@ final class ClientCommand {
     }
 
     /**
-     * A client in a list: its resource, and how its backups stand.
+     * One row of the listing: a client's resource and backup status.
      *
-     * @param idle why none will be started by schedule
+     * @param idle why no backup is scheduled
      */
     private record Listed(
             @JsonUnwrapped ResourceView client,
@@ -600,7 +600,7 @@ final class ClientCommand {
         }
     }
 
-    /** {@code 3h, now 25 m}; what would be lost now stands beside what may be. */
+    /** Formats the RPO target and the current exposure: {@code 3h, now 25 m}. */
     static String rpo(ClientView.Rpo rpo) {
         return rpo.target()
                 + (rpo.held() ? ", now " : " MISSED, now ")
@@ -608,7 +608,7 @@ final class ClientCommand {
                 + (rpo.problem() == null ? "" : ": " + rpo.problem());
     }
 
-    /** {@code 1h, takes 12 m}: what a restore has measured stands beside what it may take. */
+    /** Formats the RTO target and the measured restore time: {@code 1h, takes 12 m}. */
     static String rto(ClientView.Rto rto) {
         return rto.target()
                 + (rto.seconds() == null

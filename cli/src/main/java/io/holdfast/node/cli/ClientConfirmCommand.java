@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Puts a machine into service, and backs it up: its earlier backups may be from before it got the right data. */
+/** Marks a client's machine as in service and backs it up, since its earlier backups may predate the current data. */
 @Command(
         name = "confirm",
         description =

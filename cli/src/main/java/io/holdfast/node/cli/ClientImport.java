@@ -46,14 +46,14 @@ import org.jspecify.annotations.Nullable;
 final class ClientImport {
     private static final int BATCH = 100;
 
-    /** Certificates that are asked for at a time: each is noted in the audit log, and waits for the disk. */
+    /** Certificates are requested concurrently because each waits for a disk write to the audit log. */
     private static final int AT_ONCE = 8;
 
     /**
      * The options of the command.
      *
-     * @param defaults for the cells that are empty, by the keys of the fields
-     * @param invite whether lines are printed also where every address has a port
+     * @param defaults values for empty cells, by field key
+     * @param invite whether to print join commands even if every address has a port
      */
     record Options(
             Map<String, String> defaults,
@@ -64,10 +64,10 @@ final class ClientImport {
             @Nullable Path passphraseFile) {}
 
     /**
-     * What is shown in JSON.
+     * The JSON output.
      *
-     * @param existing clients of the file that were there before
-     * @param agents folders that were written
+     * @param existing the clients in the file that already existed
+     * @param agents the agent folders that were written
      */
     private record Done(
             List<String> added,
@@ -75,7 +75,7 @@ final class ClientImport {
             List<JoinShellSnippet> join,
             List<String> agents) {}
 
-    /** What a dry run shows in JSON. */
+    /** The JSON output of a dry run. */
     private record Planned(List<String> wouldAdd, List<String> existing) {}
 
     private final ClusterClient cluster;
@@ -188,7 +188,11 @@ final class ClientImport {
         return given;
     }
 
-    /** The clients that the cluster state does not have. @throws ConfigException with each line that is wrong */
+    /**
+     * Returns the clients in the file that do not exist yet.
+     *
+     * @throws ConfigException listing every invalid line
+     */
     private List<ResourceView> fresh(
             Path file, List<ResourceYamlFile.Entry> rows, List<ResourceView> record)
             throws ConfigException {
@@ -221,7 +225,7 @@ final class ClientImport {
                 .toList();
     }
 
-    /** Once for each dedup domain: a passphrase is asked for once, and takes a second to try. */
+    /** Loads each dedup domain's enrolment key only once, since that may prompt for the passphrase and takes a second. */
     private void openShares(List<ResourceView> clients, List<ResourceView> record)
             throws IOException {
         Set<String> used =
@@ -243,7 +247,7 @@ final class ClientImport {
                 .newClient(client.id(), random);
     }
 
-    /** Most of the work, so on all processors. */
+    /** Runs in parallel, since key generation is most of the work. */
     private Map<UUID, ClientKeys> keys(List<ResourceView> clients) {
         return clients.parallelStream().collect(Collectors.toMap(ResourceView::id, this::keys));
     }
@@ -331,7 +335,7 @@ final class ClientImport {
             }
             saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
         } catch (ApiException | IOException e) {
-            // Without certificates these folders serve nobody: 'client enrol' makes new ones.
+            // The folders are useless without certificates; 'client enrol' creates new ones.
             for (AgentFolderCreator.Agents agents : all) {
                 agents.undo();
             }
@@ -361,7 +365,7 @@ final class ClientImport {
         return saved;
     }
 
-    /** Rows of a table in CSV, below its head where they are the first. */
+    /** Prints CSV rows, preceded by the header in the first batch. */
     private void print(CommandOutput.Progress progress, String head, Stream<String> rows) {
         if (!output.isJson()) {
             progress.close();

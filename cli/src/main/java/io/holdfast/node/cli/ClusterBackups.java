@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterBackups implements BackupSource {
     private final ClusterClient cluster;
 
-    /** @param cluster closed with this */
+    /** @param cluster closed when this source is closed */
     ClusterBackups(ClusterClient cluster) {
         this.cluster = cluster;
     }

@@ -49,28 +49,28 @@ import org.jspecify.annotations.Nullable;
  * uses the node with the highest epoch, preferring a writable one. Not thread-safe.
  */
 final class ClusterClient implements AutoCloseable {
-    /** The notice shown when a node other than the leader has listed the pieces. */
+    /** Shown when a node other than the leader has listed the backups. */
     private static final String BEHIND =
             "The active site has not answered this: there may be newer backups. See: holdfast status";
 
-    /** How long to wait for slower nodes once one that takes writes has answered. */
+    /** How long to wait for slower nodes once a writable node has answered. */
     private static final Duration GRACE = Duration.ofMillis(400);
 
-    /** The same, once any other one has: the active site may just be busy. */
+    /** How long to wait for slower nodes once a read-only node has answered. Longer, since the active site may just be busy. */
     private static final Duration STANDBY_GRACE = Duration.ofMillis(1_500);
 
-    /** By then a node that is down has refused the connection, or did not take it. */
+    /** Within this time, connecting to a node that is down has been refused or has timed out. */
     private static final Duration USUAL = Duration.ofSeconds(4);
 
-    /** How long a node that took the connection is waited for when no other one answers. */
+    /** How long to wait for a node that accepted the connection, if no other node answers. */
     private static final Duration BUSY = Duration.ofSeconds(30);
 
-    /** How long a node that leads is polled without asking the others whether it still does. */
+    /** How long {@link #poll} uses the known leader without checking the other nodes. */
     private static final Duration TRUSTED = Duration.ofSeconds(3);
 
     private static final int PROBE_MILLIS = 1_000;
 
-    /** How long a site between two roles is waited for: an election and a confirmation take seconds. */
+    /** How long to wait for a site that is changing roles. An election and its confirmation take seconds. */
     private static final Duration SETTLING = Duration.ofSeconds(20);
 
     private static final long PAUSE_MILLIS = 500;
@@ -96,12 +96,12 @@ final class ClusterClient implements AutoCloseable {
             InServerCommandRunner.isCurrent() ? InServerCommandRunner.ANSWER_BYTES : Long.MAX_VALUE;
     private final Consumer<String> notes;
 
-    /** The node that took writes when all were last asked, at {@link #lookedNanos}. */
+    /** The writable node found by the last health check, at {@link #lastCheckNanos}. */
     private @Nullable NodeHealth leader;
 
     private long lookedNanos;
 
-    /** What the best node said when all were last asked. */
+    /** The site layout from the last health check. */
     private SitesView sites = new SitesView(1, List.of());
 
     ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notes) {
@@ -112,15 +112,15 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Opens the operator's identity.
+     * Creates a client with the operator's certificate.
      *
-     * @param notes takes lines for people: what is waited for
-     * @throws CliException when it has expired, or is an agent's or a storage's
+     * @param notices receives messages for the user, such as what is being waited for
+     * @throws CliException if the certificate has expired, or belongs to an agent or a storage service
      */
     static ClusterClient open(OperatorContext context, Consumer<String> notes) throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
         if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
-            // A node would hang up without a word, and raise an alarm.
+            // A node would close the connection without explanation, and raise an alarm.
             throw new CliException(
                     ExitCode.REFUSED,
                     "The certificate in "
@@ -159,10 +159,10 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * A node and what it said of itself.
+     * A node and its reported health.
      *
-     * @param health absent when it did not answer
-     * @param silent whether it did not answer, and did not refuse the connection, either
+     * @param health null if the node did not answer
+     * @param timedOut whether the node neither answered nor refused the connection
      */
     record NodeHealth(
             OperatorContext.Node node, NodeApi api, @Nullable HealthView health, boolean silent) {
@@ -184,19 +184,19 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Asks nodes for their health at once; the best first, those without an answer last. While none answers,
-     * one that took the connection is waited for: busy is not down.
+     * Checks the nodes' health in parallel, and returns them best first, unreachable last. If none answers, keeps waiting for
+     * those that accepted the connection, since they may only be busy.
      */
     List<NodeHealth> look(List<OperatorContext.Node> nodes) {
         boolean all = nodes.equals(context.nodes());
         List<NodeHealth> seen = health(nodes, false);
-        // A standby may just have told where the leader is.
+        // A standby may have just reported new nodes, among them the leader.
         return all && leader == null && !nodes.equals(context.nodes())
                 ? health(context.nodes(), false)
                 : seen;
     }
 
-    /** As {@link #look}, for a command that needs each node and not only the best: a busy one is waited for even when others have answered. */
+    /** Like {@link #rankByHealth}, but waits for busy nodes even if others have answered. */
     List<NodeHealth> healthOfAll(List<OperatorContext.Node> nodes) {
         return health(nodes, true);
     }
@@ -263,7 +263,7 @@ final class ClusterClient implements AutoCloseable {
         return seen;
     }
 
-    /** Whether a node that does not lead knows more nodes than the context, or newer addresses: the leader may be among them. */
+    /** Whether a non-leader knows more nodes or newer addresses than the context. The leader may be among them. */
     private boolean isAhead(NodeHealth node) {
         HealthView health = node.health();
         SitesView said = health == null ? null : health.sites();
@@ -274,7 +274,7 @@ final class ClusterClient implements AutoCloseable {
                         .allMatch(context.with(said).nodes()::contains);
     }
 
-    /** Where a storage or catalog is now whose node may have moved, as far as the last call has told. */
+    /** Returns the current address of a storage service or catalog whose node may have moved, as of the last call. */
     Endpoint current(Endpoint service) {
         return sites.current(service);
     }
@@ -299,7 +299,7 @@ final class ClusterClient implements AutoCloseable {
         }
     }
 
-    /** Those of which nothing is known yet. */
+    /** Returns a timed-out entry for each node that has no result yet. */
     private List<NodeHealth> silent(List<OperatorContext.Node> nodes, List<NodeHealth> seen) {
         return nodes.stream()
                 .filter(n -> seen.stream().noneMatch(s -> s.node().equals(n)))
@@ -322,7 +322,7 @@ final class ClusterClient implements AutoCloseable {
                         || !takesConnections(node)) {
                     return new NodeHealth(node, api, null, false);
                 }
-                // It had no time for the handshake: whoever waits for it interrupts this.
+                // The node was too busy for the TLS handshake. Retry until the caller interrupts.
             }
         }
     }
@@ -342,24 +342,23 @@ final class ClusterClient implements AutoCloseable {
         return whenSettled(call, _ -> false);
     }
 
-    /** As {@link #read}, for what is asked repeatedly: an answer may be of a node that led until seconds ago. */
+    /** Like {@link #read}, but cheaper for repeated calls. The answer may come from a node that lost leadership seconds ago. */
     <T> T poll(Function<NodeApi, T> call) {
         NodeHealth known = leader;
         if (known != null && System.nanoTime() - lookedNanos < TRUSTED.toNanos()) {
             try {
                 return call.apply(known.api());
             } catch (ApiException e) {
-                // All nodes are asked, and what they say counts.
+                // Fall back to checking all nodes.
             }
         }
         return read(call);
     }
 
     /**
-     * Reads what must be the newest from the node that leads the active site. Only without one, another node is asked, and
-     * the person is told: its catalog may be behind.
+     * Reads from the active site's leader. If there is none, reads from another node and warns that its catalog may be stale.
      *
-     * @param patient whether a leader is waited for as long as a write would wait for one
+     * @param awaitLeader whether to wait for a leader as long as a write would
      */
     <T> T readNewest(boolean patient, Function<NodeApi, T> call) {
         List<NodeHealth> nodes = look(context.nodes());
@@ -380,15 +379,14 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Asks nodes in turn until one accepts. A refusal by a node that takes writes is final; so is an
-     * unknown outcome, because the next node might do it a second time. While the site is between two
-     * roles, as after the loss of a leader, nothing was done: it is asked again for a while.
+     * Tries each node until one accepts. A writable node's refusal is final. So is an unknown outcome, because the next node
+     * might apply the write twice. Retries for a while if the site is changing roles, since nothing was applied then.
      */
     <T> T write(Function<NodeApi, T> call) {
         return whenSettled(call, ClusterClient::isPassing);
     }
 
-    /** Repeats a call for a while if the cluster is starting, or if it fails for an election. */
+    /** Retries a call for a while if the cluster is starting or is electing a leader. */
     private <T> T whenSettled(Function<NodeApi, T> call, Predicate<ApiException> isElection) {
         long began = System.nanoTime();
         for (boolean told = false; ; told = true) {
@@ -423,7 +421,7 @@ final class ClusterClient implements AutoCloseable {
         }
     }
 
-    /** Whether, beside a node that answers, one is busy, or of an active site that finds out who leads. */
+    /** Whether a leader may appear soon: some node answers, and some node is busy, active or changing roles. */
     private static boolean mayLeadSoon(List<NodeHealth> nodes) {
         return nodes.getFirst().answered()
                 && nodes.stream()
@@ -457,7 +455,7 @@ final class ClusterClient implements AutoCloseable {
                 && PASSING.contains(e.mode());
     }
 
-    /** The nodes that a failover may be asked of: those of the site that is to take over. */
+    /** Returns the reachable nodes of the site that is to take over in a failover. */
     List<NodeHealth> standby(Site site) {
         List<NodeHealth> nodes = look(context.nodes(site));
         if (nodes.isEmpty()) {
@@ -563,15 +561,12 @@ final class ClusterClient implements AutoCloseable {
                 : best;
     }
 
-    /** Whether a node was reached, and one of the two did not accept the other's certificate. */
+    /** Whether a node was reached, but either side rejected the other's certificate. */
     private static boolean isDistrust(ApiException e) {
         return e.getCause() instanceof SSLHandshakeException;
     }
 
-    /**
-     * Whether a standby did not do what the active site does, or cannot yet, because it has not received the cluster state; and
-     * nobody there answers.
-     */
+    /** Whether a standby rejected the call or has no cluster state yet, and no node of the active site answers. */
     private static boolean activeSiteIsAway(ApiException answer, List<NodeHealth> nodes) {
         return (answer.kind() == ApiException.Kind.REFUSED
                         || answer.kind() == ApiException.Kind.UNAVAILABLE)

@@ -63,66 +63,65 @@ public final class CommandFormSpec {
         }
     }
 
-    /** All of them, section by section. */
+    /** Returns all offered commands, ordered by section. */
     public static List<CommandFormSpec> all() {
         return List.copyOf(ALL.values());
     }
 
-    /** The one with these words, as in {@code client add}. The form of {@code backups} keeps its earlier address, too. */
+    /** Finds a command by name, such as {@code client add}. {@code pieces} is an alias of {@code backups}. */
     public static Optional<CommandFormSpec> find(String words) {
         return Optional.ofNullable(ALL.get(words.equals("pieces") ? "backups" : words));
     }
 
-    /** The words of each command that is not offered, with the reason. */
+    /** Returns why each of the other commands is not offered, by command name. */
     public static Map<String, String> excluded() {
         return Collections.unmodifiableMap(EXCLUDED);
     }
 
-    /** The heading below which it is listed. */
+    /** Returns the heading under which the command is listed. */
     public String section() {
         return section;
     }
 
-    /** {@code client add}. */
+    /** Returns the full command name, such as {@code client add}. */
     public String words() {
         return cells.get(0);
     }
 
-    /** Without which it is of no use to a person. */
+    /** Returns the permission needed to use the command. */
     public Permission permission() {
         return Permission.valueOf(cells.get(1).replace(" all", ""));
     }
 
-    /** Whether it is of use to who has these rights. */
     public boolean isFor(Rights rights) {
         return cells.get(1).endsWith(" all")
                 ? rights.may(permission())
                 : rights.maySomewhere(permission());
     }
 
-    /** {@code Add a client}. */
+    /** Returns the form's title, such as "Add a client". */
     public String title() {
         return cells.get(2);
     }
 
-    /** What its help says, but for sentences about options that are not offered. */
+    /** Returns the command's help text, without the sentences about options that the form omits. */
     public String description() {
         return shape().description();
     }
 
-    /** What a person may give it; nothing else reaches it. */
+    /** Returns the form's fields. No other user input reaches the command. */
     public List<FormField> inputs() {
         return shape().inputs();
     }
 
-    /** The kind of resource that it is about, if it is about one. */
+    /** Returns the type of resource that the command acts on, if any. */
     public Optional<EditableResourceType> kind() {
         return Stream.of(EditableResourceType.values())
                 .filter(k -> words().startsWith(k.type().word() + " "))
                 .findFirst();
     }
 
-    /** Whether it changes the fields of a resource: then an empty value takes one away. */
+    /** Whether this is a resource's {@code set} command, in which an empty value clears a field. */
     public boolean edits() {
         return kind().isPresent() && words().endsWith(" set");
     }

@@ -19,7 +19,7 @@ final class CommandOutput {
         this.json = json;
     }
 
-    /** Sets how to find out, after a write, that the cluster has no second site. */
+    /** Sets the check, evaluated after a write, for whether the cluster has only one site. */
     CommandOutput withOneSite(BooleanSupplier oneSite) {
         this.oneSite = oneSite;
         return this;
@@ -29,42 +29,42 @@ final class CommandOutput {
         return json;
     }
 
-    /** The result: one JSON value, or the text. */
+    /** Prints the result: {@code value} as JSON, or else {@code text}. */
     void result(Object value, String text) {
         String shown = json ? ApiJson.pretty(value) : TerminalEscaper.harmless(text);
         out.print(shown.endsWith("\n") ? shown : shown + "\n");
         out.flush();
     }
 
-    /** One line of a long result in text, which {@link #result} ends. */
+    /** Prints one line of a long text result. Finish with {@link #result}. */
     void line(String text) {
         out.print(TerminalEscaper.harmless(text) + "\n");
     }
 
-    /** The result of a write: one JSON object, or the text and a line that says how safe it is. */
+    /** Prints the result of a write: as JSON, or as the text followed by its protection level. */
     void saved(Saved<?> saved, String text) {
         result(saved, (text.endsWith("\n") ? text : text + "\n") + line(saved));
     }
 
-    /** {@code Saved. PROTECTED}, or {@code Saved. UNPROTECTED: RPO at risk since ..., ...}. */
+    /** Returns {@code Saved. PROTECTED} or {@code Saved. UNPROTECTED: RPO at risk since ...}. */
     String line(Saved<?> saved) {
         return saved.rpoAtRisk() != null && oneSite.getAsBoolean()
                 ? "Saved. UNPROTECTED: at this site only, there is no second site yet.\n"
                 : "Saved. " + saved.level() + CliFormat.atRisk(saved.rpoAtRisk()) + "\n";
     }
 
-    /** A line for people, on stderr; never part of the result. */
+    /** Prints a message for the user to stderr. */
     void note(String line) {
         err.println(TerminalEscaper.harmless(line));
         err.flush();
     }
 
-    /** A line that the next one replaces, on a terminal only. */
+    /** Starts a progress line, which is shown only on a terminal. */
     Progress progress() {
         return new Progress(err, Terminal.find().isPresent());
     }
 
-    /** One line on a terminal that is written over; nothing elsewhere. */
+    /** A status line that each update overwrites. Shown only on a terminal. */
     static final class Progress implements AutoCloseable {
         private static final int WIDTH = 110;
         private final PrintWriter err;
@@ -85,14 +85,14 @@ final class CommandOutput {
             }
         }
 
-        /** A line that stays, in place of the one that is shown. */
+        /** Replaces the progress line with a permanent message. */
         synchronized void note(String line) {
             close();
             err.println(TerminalEscaper.harmless(line));
             err.flush();
         }
 
-        /** Takes the shown line away. */
+        /** Erases the progress line. */
         @Override
         public synchronized void close() {
             if (shown) {

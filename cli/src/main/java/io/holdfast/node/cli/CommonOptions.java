@@ -26,7 +26,7 @@ final class CommonOptions {
         return json;
     }
 
-    /** Where the context is looked for. */
+    /** Returns the context file from {@code --context}, else {@code $HOLDFAST_CONTEXT}, else the default folder. */
     Path contextFile() {
         if (context != null) {
             return context;
@@ -37,12 +37,11 @@ final class CommonOptions {
                 : usualFolder().resolve("context.json");
     }
 
-    /** The default folder for the context. */
     static Path usualFolder() {
         return UnreadableFileExplainer.home().resolve(".config/holdfast");
     }
 
-    /** What to type first with a new context. */
+    /** Returns a first command to try with a new context. */
     static String howToUse(Path file) {
         return "Try it: "
                 + (file.equals(new CommonOptions().contextFile())
@@ -51,12 +50,15 @@ final class CommonOptions {
                 + "holdfast status";
     }
 
-    /** Whether there is one. */
     boolean hasContext() {
         return Files.isRegularFile(contextFile());
     }
 
-    /** Reads the context. @throws Problem when there is none or it cannot be used */
+    /**
+     * Reads the context.
+     *
+     * @throws CliException if it is missing or invalid
+     */
     OperatorContext context() throws IOException {
         Path file = contextFile();
         UnreadableFileExplainer.requireReadable(file);

@@ -49,7 +49,7 @@ final class CompletionCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
-    /** One line for each subcommand and option below a command; {@code words} lead there. */
+    /** Returns the fish completions for a command and its subcommands. {@code words} is the command's path. */
     private static String fish(CommandLine command, String words) {
         StringBuilder text = new StringBuilder();
         String seen =

@@ -19,7 +19,7 @@ final class ConfirmationOptions {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec command = CommandSpec.create();
 
-    /** Why, for the audit; maybe empty. */
+    /** Returns the reason for the audit log; may be empty. */
     String reason() {
         return reason;
     }
@@ -28,7 +28,11 @@ final class ConfirmationOptions {
         return yes;
     }
 
-    /** Returns when {@code --yes} was given or the cluster's name typed. @throws Problem otherwise */
+    /**
+     * Requires {@code --yes}, or that the user types the cluster's name.
+     *
+     * @throws CliException if the command is not confirmed
+     */
     void require(String cluster, String what, CommandOutput output) {
         if (yes) {
             return;

@@ -94,7 +94,7 @@ final class DedupDomainAssigner {
                                         + TerminalEscaper.quoted(name)));
     }
 
-    /** Names a client's private key in the fields that a command was given. */
+    /** Sets the {@code domainKey} field to the name of the client's private domain key. */
     static void namePrivateKey(Map<String, String> given, String client) {
         if (given.putIfAbsent(FIELD, privateKey(client)) != null) {
             throw new CliException(
@@ -108,7 +108,7 @@ final class DedupDomainAssigner {
         return "private-" + client;
     }
 
-    /** Makes a client's private key. One that an interrupted command has left is used, unless another client has or had it. */
+    /** Creates a client's private domain key. Reuses one left by an interrupted command, unless another client uses or used it. */
     void makePrivateKey(String client) throws IOException {
         String name = privateKey(client);
         Optional<Resource> existing =
@@ -169,7 +169,7 @@ final class DedupDomainAssigner {
                 .findFirst();
     }
 
-    /** A change as it must be written: one that gives a client another key carries the signed move for its agents. */
+    /** Adds the signed move order for the agents if the change moves a client to another dedup domain. */
     ApplyPlan.Change withMove(ApplyPlan.Change change, UnprotectedKeyOption unprotected)
             throws IOException {
         Optional<ApplyPlan.Difference> move = moveIn(change);
@@ -212,7 +212,7 @@ final class DedupDomainAssigner {
                 .toList();
     }
 
-    /** What follows from a change that {@link #withMove} has made, a line each; nothing when it is no move. */
+    /** Describes the effects of a change from {@link #withMove}, one per line; empty if it is not a move. */
     static List<String> consequences(ApplyPlan.Change change) {
         if (moveIn(change).isEmpty()) {
             return List.of();

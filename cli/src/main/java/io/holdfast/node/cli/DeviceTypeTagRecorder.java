@@ -24,12 +24,11 @@ import java.util.stream.Gatherers;
  * those that the operator could review.
  */
 final class DeviceTypeTagRecorder {
-    /** Clients in one request. */
     private static final int AT_ONCE = 500;
 
     private DeviceTypeTagRecorder() {}
 
-    /** Shows them, asks, and writes. Interrupted, it can be repeated. */
+    /** Shows the tags, asks for confirmation, and saves them. Safe to repeat after an interruption. */
     static int record(
             ClusterClient cluster,
             GroupRestore job,
@@ -53,7 +52,7 @@ final class DeviceTypeTagRecorder {
                 cluster.context().name(),
                 "From now on "
                         + devices
-                        + " would get, and could read, the settings for these tags. A stolen one may have lied.",
+                        + " would get, and could read, the settings for these tags. A compromised device may have reported a false tag.",
                 output);
         List<Saved<?>> saved = new ArrayList<>();
         for (List<ResourceView> some :
@@ -64,7 +63,7 @@ final class DeviceTypeTagRecorder {
         return ExitCode.DONE;
     }
 
-    /** The job's unconfirmed devices, each with the tag that it has said. One that has a tag by now keeps that. */
+    /** Returns the job's unconfirmed devices with their reported tags set. Skips devices that have been tagged since. */
     static List<ResourceView> tagged(GroupRestore job, List<ResourceView> clients) {
         if (!job.state().hasEnded()) {
             throw new CliException(

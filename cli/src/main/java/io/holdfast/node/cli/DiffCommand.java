@@ -58,11 +58,11 @@ final class DiffCommand extends BackupReadCommand {
     @Option(names = "--metadata", description = "Also list entries whose content is the same.")
     private boolean metadata;
 
-    /** @param path as it is on the client; a folder's ends with a slash */
+    /** @param path the path on the client, with a trailing slash for a folder */
     record Line(
             String change, String path, @Nullable Long bytesBefore, @Nullable Long bytesAfter) {}
 
-    /** Entries with one kind of change, and their bytes: in the older backup for removed ones, else in the newer. */
+    /** The count and size of the entries with one kind of change. Sizes are from the newer backup, except for removed entries. */
     record Total(long count, long bytes) {}
 
     record Difference(
@@ -159,7 +159,7 @@ final class DiffCommand extends BackupReadCommand {
         return CliFormat.time(backup.backupTime()) + " (" + backup.piece() + ")";
     }
 
-    /** Prints each change as it comes; for JSON it keeps them. */
+    /** Prints each change immediately, or collects the changes for JSON output. */
     private final class Report implements TreeDiff.Sink {
         final Map<String, Total> totals = new LinkedHashMap<>();
         final List<Line> lines = new ArrayList<>();

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Brings the clients of rotated keys into their new dedup domains, each with a new secret of its own. Not thread-safe. */
+/** Moves the clients of rotated keys to their new dedup domains, each with a new secret. Not thread-safe. */
 final class DomainRotation {
     private static final int BATCH = 200;
 

@@ -12,9 +12,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The notes of a database's dump, which are the names of empty files.
+ * The metadata of a database dump, stored as the names of empty files.
  *
- * @param names none if the dump has failed, or no agent lists it
+ * @param names empty if the dump failed or no agent can list it
  */
 record DumpNotes(List<String> names) {
     private static final Pattern TAKEN = Pattern.compile("taken=([0-9T:-]{19}Z)");
@@ -27,7 +27,7 @@ record DumpNotes(List<String> names) {
                             .map(entry -> entry.path().substring(entry.path().lastIndexOf('/') + 1))
                             .toList());
         } catch (ApiException | CliException e) {
-            return new DumpNotes(List.of()); // the agent that restores checks the moment, too
+            return new DumpNotes(List.of()); // the restoring agent validates the target time too
         }
     }
 
@@ -44,19 +44,22 @@ record DumpNotes(List<String> names) {
         }
     }
 
-    /** See {@link WalSource#BACKUP_END}. */
+    /** Returns the notes that mark the end of a base backup; see {@link WalSource#BACKUP_END}. */
     List<String> backupEnds() {
         return names.stream().filter(name -> name.startsWith(WalSource.BACKUP_END)).toList();
     }
 
-    /** For two backups that overlap in time: of one history, they would share the end of a base backup. */
+    /**
+     * Whether two backups that overlap in time belong to different histories. Otherwise they would share the end of a base
+     * backup.
+     */
     boolean isOfOtherHistory(DumpNotes other) {
         return !backupEnds().isEmpty()
                 && !other.backupEnds().isEmpty()
                 && Collections.disjoint(backupEnds(), other.backupEnds());
     }
 
-    /** False if it is known to lack the archived logs since the dump before. */
+    /** Returns false if the dump is known to lack the archived logs since the previous dump. */
     boolean mayHaveLogs() {
         return names.isEmpty() || names.contains("before");
     }

@@ -24,12 +24,12 @@ import java.util.function.Consumer;
 /**
  * Obtains operator access from a node's folder and the passphrase alone. Works without an active site.
  *
- * @param home the node's folder, which has the sealed issuer
+ * @param home the node's folder, which contains the encrypted member CA
  */
 record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members) {
     private static final Duration LIFE = Duration.ofHours(1);
 
-    /** Opens the issuer beside a {@code node.yml}. The caller wipes the passphrase. */
+    /** Unlocks the member CA next to a {@code node.yml}. The caller wipes the passphrase. */
     static EmergencyAccess open(Path file, char[] passphrase) throws IOException, ConfigException {
         UnreadableFileExplainer.requireReadable(file);
         NodeConfig node = NodeConfig.load(file);
@@ -48,7 +48,7 @@ record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members)
                 node, home, MemberCaOptions.open(ClusterFolderLayout.members(home), passphrase));
     }
 
-    /** The cluster of the node's MBR, for operator {@code passphrase@NODE}, whose key is never written. */
+    /** Connects to the cluster in the node's MBR as operator {@code passphrase@NODE}, whose key exists only in memory. */
     ClusterClient client(Consumer<String> notes) throws IOException, CertificateException {
         Mbr mbr =
                 MbrFormat.parse(

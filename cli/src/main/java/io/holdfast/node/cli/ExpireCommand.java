@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Expires data pieces by name. */
+/** Expires backups by id. */
 @Command(
         name = "expire",
         description = {

@@ -72,7 +72,7 @@ final class ExtractCommand extends BackupReadCommand {
                     "Give files the user and group numbers of the backup. Default: by name, where known.")
     private boolean numericOwners;
 
-    /** @param kept files that were there, and stay as they are */
+    /** @param kept the number of existing files that were left unchanged */
     record Extracted(
             UUID backup,
             String target,

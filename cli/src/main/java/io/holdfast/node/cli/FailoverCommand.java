@@ -104,7 +104,8 @@ final class FailoverCommand extends ApiCommand {
             output.result(preflight, FailoverPrinter.show(preflight));
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
         }
-        // Unless somebody decides on the pre-flight, the result would only repeat it.
+        // Print the full pre-flight only if the user has a decision to make, since the result
+        // repeats it.
         String checked = FailoverPrinter.show(preflight);
         output.note(
                 refused || force || !confirmation.isGiven() ? checked : checked.split("\n", 2)[0]);

@@ -75,7 +75,7 @@ final class FailoverPrinter {
         return noFailover && view.entries().isEmpty() ? "Loss ledger: empty\n" : losses(view);
     }
 
-    /** Of a site that is lost: never called empty, for it may have done what nobody here has heard of. */
+    /** Formats a lost site's ledger. Never calls it empty, since that site may have done work unknown here. */
     private static String losses(LossLedgerView view) {
         StringBuilder text = new StringBuilder("Loss ledger");
         if (view.epoch() != null && Verbose.isOn()) {
@@ -179,7 +179,7 @@ final class FailoverPrinter {
         return text.toString();
     }
 
-    /** What the returned site had changed, each with what is different. */
+    /** Formats the settings that the returned site had changed, with their differences. */
     static String settings(List<ReconcileView.Setting> settings) {
         CliFormat.Table table = new CliFormat.Table("SETTING", "TYPE", "CLASS", "ITEM", "DETAIL");
         for (ReconcileView.Setting s : settings) {

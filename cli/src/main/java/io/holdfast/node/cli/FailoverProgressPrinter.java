@@ -26,10 +26,10 @@ final class FailoverProgressPrinter {
     }
 
     /**
-     * Makes the request, telling the steps meanwhile, and the last ones when it was answered.
+     * Runs the request while printing its steps, then prints the remaining steps from the response.
      *
-     * @param node that the request is made to
-     * @param steps of the answer
+     * @param node the node that receives the request
+     * @param steps extracts the steps from the response
      */
     <T> T tellDuring(NodeApi node, Supplier<T> request, Function<T, List<StepView>> steps) {
         Watch watch = new Watch(node);
@@ -40,7 +40,7 @@ final class FailoverProgressPrinter {
             return answer;
         } catch (ApiException e) {
             switch (e.kind()) {
-                // The node has answered: the steps up to its refusal are all there.
+                // The node responded, so it can report all steps up to the failure.
                 case REFUSED, STALE_EPOCH, FAILED -> watch.look();
                 case UNAVAILABLE, UNKNOWN, NOT_FOUND, USAGE -> {}
             }
@@ -51,7 +51,7 @@ final class FailoverProgressPrinter {
         }
     }
 
-    /** One node that is asked until it is closed; nothing is written from then on. */
+    /** Polls one node until closed, and prints nothing afterwards. */
     private final class Watch {
         private final NodeApi node;
         private final CommandOutput.Progress line = output.progress();
@@ -78,7 +78,8 @@ final class FailoverProgressPrinter {
                 tell(move.steps());
                 show(move);
             } catch (RuntimeException e) {
-                // It has not begun, or cannot be asked at the moment: the request itself will tell.
+                // The operation has not begun, or the node is unreachable. The request reports any
+                // error.
             }
         }
 

@@ -15,13 +15,16 @@ import java.util.stream.Collectors;
  */
 public final class FilledCommandForm {
 
-    // What is parsed or listed takes a hundred times its size, of a server's heap.
+    // Parsed or listed data takes about a hundred times its size on the server's heap.
     private static final int MOST_FILE_CHARS = 256_000;
     private static final int MOST_CHARS = 64_000;
     private static final int MOST_VALUES = 1_000;
     private static final int MOST_LISTED = 5_000;
 
-    /** Given wherever there is one: folders would be written where nobody can fetch them, and an upgrade is only planned. */
+    /**
+     * Passed to every command that has them: users could not fetch folders written on the server, and an upgrade may only be
+     * planned.
+     */
     private static final List<String> ALWAYS = List.of("--invite", "--check");
 
     /** One option or parameter; a flag has no value. */
@@ -33,9 +36,10 @@ public final class FilledCommandForm {
     private final Map<String, String> shown = new HashMap<>();
 
     /**
-     * Takes the values that the offer has inputs for.
+     * Keeps only the values for which the form has a field.
      *
-     * @param values by {@link FormField#key}. An empty one is not given, but where it takes a field away: {@link CommandFormSpec#edits}
+     * @param values by {@link FormField#key}. Blank values are ignored unless they clear a field; see {@link
+     *     CommandFormSpec#editsResource}.
      */
     public FilledCommandForm(CommandFormSpec command, Map<String, String> values) {
         this.command = command;
@@ -51,9 +55,9 @@ public final class FilledCommandForm {
     }
 
     /**
-     * The same by the command's words, as in {@code client add}.
+     * Fills the form of a command given by name, such as {@code client add}.
      *
-     * @throws IllegalArgumentException when it is not offered, or has no input for one of the values
+     * @throws IllegalArgumentException if the command is not offered, or has no field for one of the values
      */
     public static FilledCommandForm of(String words, Map<String, String> values) {
         CommandFormSpec command =
@@ -88,17 +92,16 @@ public final class FilledCommandForm {
         };
     }
 
-    /** Of which command it is. */
     public CommandFormSpec offer() {
         return command;
     }
 
-    /** What was filled in, without the secrets. */
+    /** Returns the entered values, without secrets. */
     public Map<String, String> values() {
         return Map.copyOf(shown);
     }
 
-    /** The inputs that it must have and lacks. */
+    /** Returns the required fields that have no value. */
     public List<FormField> missing() {
         return command.inputs().stream()
                 .filter(i -> i.required() && given.stream().noneMatch(g -> g.input().equals(i)))
@@ -106,9 +109,9 @@ public final class FilledCommandForm {
     }
 
     /**
-     * Passes what is whole, and small enough to be run inside a server.
+     * Checks that the form is complete, and small enough to run inside a server.
      *
-     * @throws ApiException USAGE for any other
+     * @throws ApiException USAGE otherwise
      */
     public void check() {
         if (!missing().isEmpty()) {
@@ -146,7 +149,7 @@ public final class FilledCommandForm {
         }
     }
 
-    /** What does the same in a shell. It has no secret: those stand in the files that it names. */
+    /** Returns the equivalent shell command. Secrets appear only as file names. */
     public String line() {
         return "holdfast "
                 + arguments(List.of(), true).stream()
@@ -154,21 +157,21 @@ public final class FilledCommandForm {
                         .collect(Collectors.joining(" "));
     }
 
-    /** The contents of the files that it names. */
+    /** Returns the contents of the files that the arguments refer to, by file name. */
     Map<String, String> files() {
         return Map.copyOf(files);
     }
 
-    /** The keys of the inputs that are given. */
+    /** Returns the keys of the fields that have a value. */
     Set<String> keys() {
         return given.stream().map(g -> g.input().key()).collect(Collectors.toSet());
     }
 
     /**
-     * The words after {@code holdfast}.
+     * Returns the arguments after {@code holdfast}.
      *
-     * @param more options of whoever runs it
-     * @param typed as a person would type them, to a command that reads {@code @FILE}
+     * @param extraOptions options added by the runner
+     * @param forShell whether to format them as a user would type them, escaping {@code @FILE} expansion
      */
     List<String> arguments(List<String> more, boolean typed) {
         List<String> parameters = new ArrayList<>();

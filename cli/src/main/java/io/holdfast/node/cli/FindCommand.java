@@ -123,7 +123,7 @@ final class FindCommand extends ApiCommand {
         try (CommandOutput.Progress progress = output.progress()) {
             while (!found.gapsOf(FoundView.Cause.INDEXING).isEmpty() && System.nanoTime() < end) {
                 progress.show(line(found.gapsOf(FoundView.Cause.INDEXING).getFirst()));
-                // Ever more seldom: each search takes time from indexing.
+                // Back off, since each search slows down the indexing.
                 Thread.sleep(PAUSE.plusNanos((System.nanoTime() - began) / 10));
                 found = cluster.read(api -> api.find(search));
             }

@@ -6,13 +6,12 @@ import java.util.List;
  * One field of a {@link CommandFormSpec}'s form.
  *
  * @param key the index of a parameter, or an option without its dashes
- * @param option as it is typed; empty for a parameter
- * @param label for people
+ * @param option the option as typed; empty for a parameter
  * @param help from the command's help; may be empty
  * @param pattern what a value looks like, as in {@code HOST:PORT}; may be empty
- * @param lesser whether most people do without it
- * @param choices its only values; empty when there is no such list
- * @param names the type of the resource that it names, or {@code node}; else empty
+ * @param advanced whether most users do not need the field
+ * @param choices the allowed values; empty if unrestricted
+ * @param referencedType the type of resource that the value names, or {@code node}; otherwise empty
  */
 public record FormField(
         String key,
@@ -25,36 +24,34 @@ public record FormField(
         boolean lesser,
         List<String> choices,
         String names) {
-    /** The key of the one that takes the roles of a person, with commas between. */
+    /** The key of the field that takes a comma-separated list of roles. */
     public static final String ROLES = "role";
 
-    /** Copies the list. */
     public FormField {
         choices = List.copyOf(choices);
     }
 
-    /** What sort of value it takes. */
+    /** The kind of value that a field takes. */
     public enum Form {
-        /** One line. */
+        /** A single line of text. */
         TEXT,
-        /** Several values, a line each. */
+        /** Several values, one per line. */
         LINES,
-        /** {@code true}, or nothing. */
+        /** An option without a value: {@code true} or absent. */
         FLAG,
-        /** {@code true} or {@code false}, of a resource. */
+        /** A resource's boolean field: {@code true} or {@code false}. */
         TRUTH,
         /** The content of a file that must never be shown. */
         SECRET,
-        /** The content of any other file. */
+        /** The content of a file that is not secret. */
         FILE
     }
 
-    /** Whether it is the cluster's passphrase, which no server sees otherwise. */
+    /** Whether the field takes the cluster's passphrase, which servers otherwise never see. */
     public boolean isPassphrase() {
         return key.endsWith("passphrase-file");
     }
 
-    /** Whether it is ticked, not typed. */
     public boolean isTicked() {
         return form == Form.FLAG || form == Form.TRUTH;
     }

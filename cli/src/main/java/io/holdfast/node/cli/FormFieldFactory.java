@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** Builds form fields from picocli's model of a command and the hints in {@code offers.txt}. Pure. */
 final class FormFieldFactory {
-    /** Who asks, what lies on this machine, and how it is answered: none of that is a visitor's to say. */
+    /** Options that a web user must not control: the caller's identity, paths on the server, and prompts and output. */
     private static final Set<String> NEVER =
             Set.of(
                     "context",
@@ -52,7 +52,7 @@ final class FormFieldFactory {
                     "invitation",
                     "node");
 
-    /** So many fields need no folding. */
+    /** A form with at most this many fields shows none as advanced. */
     private static final int FEW = 3;
 
     private record Hint(String label, String values) {}
@@ -68,7 +68,7 @@ final class FormFieldFactory {
         }
     }
 
-    /** Parameters first, then what the hints name, then the rest. */
+    /** Returns the fields: parameters first, then options with hints, then the other options. */
     List<FormField> of(CommandSpec command) {
         List<String> first = List.copyOf(hints.keySet());
         List<ArgSpec> offered =
@@ -112,7 +112,7 @@ final class FormFieldFactory {
                 hint.values().startsWith("@") ? hint.values().substring(1) : names(arg));
     }
 
-    /** What is on unless it is switched off is offered as its opposite. */
+    /** Returns the option's name, or its {@code --no-} form if it is on by default. */
     private static String option(ArgSpec arg) {
         if (!(arg instanceof OptionSpec option)) {
             return "";
@@ -171,7 +171,7 @@ final class FormFieldFactory {
         return Character.toUpperCase(words.charAt(0)) + words.substring(1);
     }
 
-    /** The sentences of a help text that hold in a form, too. */
+    /** Returns a help text without the sentences that only apply in a terminal. */
     static String help(String[] lines) {
         return Stream.of(
                         String.join(" ", lines)

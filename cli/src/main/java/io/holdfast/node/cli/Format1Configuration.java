@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /** Adds the schedules, policies, groups, clients and holds of a cluster of format 1 to this one. It changes nothing that exists. */
 final class Format1Configuration {
-    /** For a name that means something else here. */
+    /** Appended to an imported name that a different resource already has. */
     private static final String SUFFIX = "-format1";
 
     private final ClusterClient cluster;
@@ -33,7 +33,7 @@ final class Format1Configuration {
     private final char[] passphrase;
     private final Consumer<String> warnings;
 
-    /** The names here, by type and old name. */
+    /** The names in this cluster, by resource type and old name. */
     private final Map<String, String> names = new HashMap<>();
 
     private final Map<UUID, Resource> clientsByOldId = new HashMap<>();
@@ -127,7 +127,7 @@ final class Format1Configuration {
         }
     }
 
-    /** A new resource that refers to this cluster's. */
+    /** Copies an old resource with a new id, mapping its references to this cluster's resources. */
     private Resource translated(Resource old, String name) {
         Map<String, String> info = new HashMap<>(old.info());
         info.replaceAll((field, value) -> names.getOrDefault(field + " " + value, value));
@@ -173,7 +173,7 @@ final class Format1Configuration {
                 .map(ResourceView::toResource);
     }
 
-    /** The client here. One that the old cluster had removed is looked up by name. */
+    /** Returns this cluster's client for an old one. A client that the old cluster had removed is looked up by name. */
     Optional<Resource> client(UUID oldId, String oldName) {
         return Optional.ofNullable(clientsByOldId.get(oldId))
                 .or(() -> named(Resource.Type.CLIENT, oldName));

@@ -18,14 +18,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Brings a stopped cluster of format 1 into this one. */
+/** Imports a stopped cluster of format 1. */
 @Command(
         name = "holdfast-1",
         description =
                 "Import the clients, policies, holds and backups of a stopped cluster of format 1.",
         footer = {"", "Example: holdfast import holdfast-1 /srv/old-cluster"})
 final class Format1ImportCommand extends ImportCommand.Base {
-    /** Under its old policy, a backup needs shelter from retention only until its holds are placed. */
+    /** A backup that keeps its old policy must be exempt from expiry only until its holds are placed. */
     private static final Duration UNTIL_HELD = Duration.ofDays(1);
 
     @Parameters(

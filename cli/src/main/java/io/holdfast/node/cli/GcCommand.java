@@ -41,7 +41,7 @@ final class GcCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
-    /** Shows how it stands. */
+    /** Shows the status of garbage collection. */
     @Command(
             name = "status",
             description = "Show marked data, what blocks its deletion, and recent runs.",

@@ -232,7 +232,7 @@ final class GroupRestoreCommand extends ApiCommand {
         return devices;
     }
 
-    /** One backup of each reference: the one that was named, else the newest. */
+    /** Selects one backup per reference device: the one given by {@code --piece}, or else the newest. */
     private List<PieceView> pieces(ClusterClient cluster, List<Resource> models) {
         long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at);
         Predicate<PieceView> usable =
@@ -274,7 +274,7 @@ final class GroupRestoreCommand extends ApiCommand {
                 .toList();
     }
 
-    /** A backup that is made now would not be of an earlier time. */
+    /** Suggests a new backup only without {@code --at}, since it could not match an earlier time. */
     static CliException noBackup(String model, @Nullable String at) {
         return new CliException(
                 ExitCode.FAILED,
@@ -294,10 +294,10 @@ final class GroupRestoreCommand extends ApiCommand {
     }
 
     /**
-     * The rules that were typed, and then one for each reference's own tag.
+     * Returns the {@code --match} rules, followed by one rule for each reference device's own tag.
      *
-     * @param tags of the references, in the order of their names
-     * @throws CliException where two references have one tag, and no rule chooses: one of them may be lying
+     * @param tags the reference devices' tags, in the order of {@code names}
+     * @throws CliException if two devices share a tag and no rule decides, since one may have reported a false tag
      */
     static List<TagRule> rules(List<String> names, List<String> tags, List<String> matches) {
         List<TagRule> typed = new ArrayList<>();
@@ -333,10 +333,10 @@ final class GroupRestoreCommand extends ApiCommand {
     }
 
     /**
-     * Opens the references, and says how each differs from what the group was given last. The passphrase proves, too, that each
-     * has the tag that the catalog shows.
+     * Decrypts the reference backups, and prints how each differs from what the group last received. Decryption also verifies
+     * the tags that the catalog shows.
      *
-     * @throws CliException where one differs, and nobody has named it: its device may be stolen
+     * @throws CliException if a backup differs and was not confirmed with {@code --piece}, since its device may be compromised
      */
     private List<Reference> reviewed(
             ClusterClient cluster, List<PieceView> pieces, CommandOutput output)
@@ -394,8 +394,8 @@ final class GroupRestoreCommand extends ApiCommand {
     }
 
     /**
-     * The backup of a reference device that a group was given last. A job that was cancelled, or has reached nobody, says
-     * nothing of what somebody wants.
+     * Returns the reference device's backup that the group last received. Ignores jobs that were cancelled or reached no
+     * device, since they imply no approval.
      *
      * @param jobs newest first
      */
@@ -411,7 +411,7 @@ final class GroupRestoreCommand extends ApiCommand {
                 .findFirst();
     }
 
-    /** Empty where it has expired, or its storage is away: then all settings count as new. */
+    /** Returns empty if the backup has expired or its storage is unreachable. All settings then count as new. */
     private static Optional<ReadGrantInputs> ifKept(ClusterClient cluster, UUID piece) {
         try {
             return Optional.of(cluster.read(api -> api.piece(piece)))

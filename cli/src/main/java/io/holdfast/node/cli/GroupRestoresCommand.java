@@ -30,10 +30,10 @@ import picocli.CommandLine.Parameters;
             "         holdfast group restores 0192 --record-tags"
         })
 final class GroupRestoresCommand extends ApiCommand {
-    /** Of a larger group, a restore prints only the devices that need attention. */
+    /** For a larger group, a restore lists only the devices that need attention. */
     private static final int FEW = 50;
 
-    /** How long no node may answer. The job outlives a failover, and this command may. */
+    /** How long to tolerate having no leader, since the job survives a failover. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     @Parameters(
@@ -118,9 +118,9 @@ final class GroupRestoresCommand extends ApiCommand {
     }
 
     /**
-     * Watches a job until it has ended, and answers it with its devices.
+     * Waits for a job to end, and returns it with its device results.
      *
-     * @throws ApiException UNKNOWN when no node that leads could tell for a minute
+     * @throws ApiException UNKNOWN if no leader reports the job for a minute
      */
     static GroupRestore await(ClusterClient cluster, UUID id, CommandOutput output)
             throws InterruptedException {
@@ -166,9 +166,9 @@ final class GroupRestoresCommand extends ApiCommand {
     }
 
     /**
-     * Prints a job, and answers its exit code.
+     * Prints a job and returns the exit code.
      *
-     * @param all whether every device is listed, however many they are
+     * @param listAll whether to list every device, even in a large group
      */
     static int show(GroupRestore job, boolean all, CommandOutput output) {
         List<GroupDevice> listed =

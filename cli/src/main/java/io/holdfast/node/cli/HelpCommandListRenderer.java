@@ -23,7 +23,7 @@ final class HelpCommandListRenderer {
 
     private HelpCommandListRenderer() {}
 
-    /** Commands that no group names come last. */
+    /** Commands that belong to no group are listed last. */
     static String render(Help help) {
         Map<String, Help> left = new LinkedHashMap<>();
         help.subcommands().values().forEach(sub -> left.put(sub.commandSpec().name(), sub));

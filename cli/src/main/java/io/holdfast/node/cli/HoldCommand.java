@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast hold list"})
 final class HoldCommand {
-    /** Begins a hold. */
+    /** Places a hold. */
     @Command(
             name = "add",
             description = "Hold a backup, or all backups of a client, present and future.",
@@ -39,7 +39,7 @@ final class HoldCommand {
                 description = "Reason, for the audit log.")
         private String reason = "";
 
-        /** A piece or a client. */
+        /** The subject of the hold: one backup, or one client. */
         static final class Target {
             @Option(
                     names = "--piece",
@@ -73,7 +73,7 @@ final class HoldCommand {
         }
     }
 
-    /** Ends a hold. */
+    /** Releases a hold. */
     @Command(
             name = "release",
             description = {

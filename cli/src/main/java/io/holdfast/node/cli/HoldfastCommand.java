@@ -130,7 +130,7 @@ public final class HoldfastCommand implements Runnable {
                     CompletionCommand.class,
                     ManCommand.class);
 
-    /** No command has this name. */
+    /** A pseudo command name that selects the whole command tree. */
     private static final String EVERY = "*";
 
     private static final List<String> ONLY_TEXT = List.of("--help", "-h", "--version", "-V");
@@ -148,14 +148,14 @@ public final class HoldfastCommand implements Runnable {
         this.terminal = terminal;
     }
 
-    /** Where a person is asked, as told to the command that this one is part of. */
+    /** Returns the terminal for prompts, as configured on the root command. */
     static Optional<Terminal> terminal(CommandSpec command) {
         return command.root().userObject() instanceof HoldfastCommand holdfast
                 ? holdfast.terminal.get()
                 : Terminal.find();
     }
 
-    /** Without a command: shows the version where that is asked for, else the help. */
+    /** Runs when no subcommand is given: prints the version if requested, or else the usage. */
     @Override
     public void run() {
         if (version) {
@@ -168,7 +168,7 @@ public final class HoldfastCommand implements Runnable {
     /** Runs the command and ends the JVM with its exit code. */
     public static void main(String[] args) {
         if (args.length > 0 && List.of("server", "agent", "portal").contains(args[0])) {
-            // Before the first logger: these log what they do, the others only trouble.
+            // Must precede the first logger. Daemons log at INFO; other commands log only problems.
             setDefault("holdfast.log", "INFO");
         } else if (args.length > 0 && !ONLY_TEXT.contains(args[args.length - 1])) {
             Thread.ofPlatform().daemon().name("warm-up").start(HoldfastCommand::warmUp);
@@ -176,16 +176,16 @@ public final class HoldfastCommand implements Runnable {
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         int code = run(out, err, args);
-        // System.exit looks into every jar for a logger; help has started no thread that it must
-        // end.
+        // Skip System.exit after help: it scans every jar for a logger, and no thread needs
+        // stopping.
         if (code != ExitCode.DONE || !ONLY_TEXT.contains(args[args.length - 1])) {
             System.exit(code);
         }
     }
 
     /**
-     * What nearly every command needs, while its words are read: the JDK's first key of P-256 fills a table, which takes as
-     * long as that, and TLS and JSON read their settings.
+     * Initializes P-256, TLS and JSON while the arguments are parsed. Nearly every command needs them, and the first P-256 key
+     * takes as long as the parsing.
      */
     private static void warmUp() {
         try {
@@ -197,7 +197,7 @@ public final class HoldfastCommand implements Runnable {
             var _ = tls.getDefaultSSLParameters();
             var _ = ApiJson.read("{\"checks\":{}}", HealthView.class);
         } catch (GeneralSecurityException | IOException e) {
-            // Whoever needs it will say what is wrong.
+            // The command reports the problem if it needs that feature.
         }
     }
 
@@ -218,7 +218,7 @@ public final class HoldfastCommand implements Runnable {
         return run(out, err, Terminal::find, args);
     }
 
-    /** The same, where confirmations are asked for at another terminal. */
+    /** Runs a command with the given terminal for confirmations. */
     static int run(
             PrintWriter out,
             PrintWriter err,
@@ -229,7 +229,7 @@ public final class HoldfastCommand implements Runnable {
         return run(line(terminal, words), out, err, args);
     }
 
-    /** The same in a tree of commands that the caller has made. */
+    /** Runs a command in a command tree that the caller has built. */
     static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
         line.registerConverter(UUID.class, HoldfastCommand::uuid);
         line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
@@ -257,14 +257,14 @@ public final class HoldfastCommand implements Runnable {
         return parsed;
     }
 
-    /** The whole tree of commands, with those that other jars contribute. */
+    /** Builds the whole command tree, including commands from other jars. */
     static CommandLine line() {
         return line(Terminal::find, EVERY);
     }
 
     /**
-     * As much of the tree of commands as these words need: to build all of it takes longer than most commands do. Where they
-     * name no command, it has the name of each, and what it does.
+     * Builds only the part of the command tree that the arguments need, since building all of it takes longer than most
+     * commands. If they name no command, the tree has just each command's name and description.
      */
     static CommandLine line(Supplier<Optional<Terminal>> terminal, String... words) {
         CommandLine line = new CommandLine(new HoldfastCommand(terminal));
@@ -325,7 +325,7 @@ public final class HoldfastCommand implements Runnable {
         return spec;
     }
 
-    /** Its first line names what must be given, too. */
+    /** Help whose synopsis also lists the required options. */
     private static final class Usage extends CommandLine.Help {
         Usage(CommandSpec spec, ColorScheme colors) {
             super(spec, colors);
@@ -358,7 +358,7 @@ public final class HoldfastCommand implements Runnable {
                 return uuid;
             }
         } catch (IllegalArgumentException e) {
-            // Told below, in the same words.
+            // Reported below.
         }
         throw new CommandLine.TypeConversionException(
                 "'" + text + "' is not an id; expected a UUID as shown by 'backups' and 'jobs'");
@@ -386,7 +386,7 @@ public final class HoldfastCommand implements Runnable {
         line.getSubcommands().values().forEach(HoldfastCommand::prepare);
     }
 
-    /** A mistyped option is often the one that is missing: it is named first. */
+    /** Reports an unknown option in place of a missing one, since it is often a typo of that option. */
     private static CommandLine.ParameterException mistyped(
             CommandLine.ParameterException e, String... given) {
         if (!(e instanceof CommandLine.MissingParameterException)) {
@@ -428,7 +428,7 @@ public final class HoldfastCommand implements Runnable {
         return ExitCode.USAGE;
     }
 
-    /** What is wrong with a command line; a mistyped word comes with those that are like it. */
+    /** Describes a usage error, with suggestions for a mistyped option or command. */
     private static String message(CommandLine.ParameterException e, String name) {
         if (!(e instanceof CommandLine.UnmatchedArgumentException unmatched)
                 || unmatched.getUnmatched().isEmpty()) {
@@ -442,7 +442,7 @@ public final class HoldfastCommand implements Runnable {
                         : group
                                 ? "There is no command " + name + " " + word + "."
                                 : "Command " + name + " takes no '" + word + "' here.";
-        // For what is no word of any command, the library names whatever there is.
+        // For a stray argument, picocli's suggestions are unrelated.
         List<String> like =
                 word.startsWith("-") || group
                         ? unmatched.getSuggestions().stream()

@@ -43,7 +43,10 @@ import picocli.CommandLine.Spec;
         },
         footer = {"", "Example: holdfast import restic /srv/restic-repo --client db1"})
 final class ImportCommand {
-    /** What all imports share. They read this machine's files, so none is an {@link ApiCommand}, which the console may run. */
+    /**
+     * Base class of the import commands. Not an {@link ApiCommand}, which the console may run, because imports read local
+     * files.
+     */
     abstract static class Base implements Callable<Integer> {
         private static final int MOST_DAYS = 36_500;
 
@@ -99,7 +102,7 @@ final class ImportCommand {
                 throws IOException, InterruptedException;
     }
 
-    /** An import for one client that exists. */
+    /** Base class of the imports into one existing client. */
     abstract static class ForClient extends Base {
         @Option(
                 names = "--client",
@@ -108,7 +111,7 @@ final class ImportCommand {
                 description = "Whose backups they become. Its agent need not run.")
         private String client = "";
 
-        /** Oldest first. */
+        /** Returns the backups to import, oldest first. */
         abstract List<ForeignBackup> backups() throws IOException;
 
         @Override
@@ -150,7 +153,10 @@ final class ImportCommand {
                 description = "Only the backups of this machine. Needed when there are several.")
         private @Nullable String host;
 
-        /** The password as a variable; none when one with this prefix is set already, or none is given. */
+        /**
+         * Returns the password as an environment variable; empty if a variable with {@code prefix} is already set, or no
+         * password is entered.
+         */
         final Map<String, String> password(String variable, String prefix) throws IOException {
             if (passwordFile != null) {
                 return Map.of(

@@ -56,7 +56,7 @@ final class ImportJobDriver {
         this.backup = backup;
     }
 
-    /** @return the job, ended */
+    /** Runs the import, and returns the finished job. */
     JobView run(ClientKeys keys, long keepUntilMicros, @Nullable Long expiryMicros)
             throws InterruptedException {
         KeyPair key = EcKeys.generate(new SecureRandom());
@@ -86,8 +86,7 @@ final class ImportJobDriver {
         Thread.ofPlatform().name("import").daemon().start(upload);
         try (CommandOutput.Progress progress = output.progress()) {
             while (true) {
-                // The outcome is repeated until the job ends, because a new leader has not heard
-                // it.
+                // Resend the outcome until the job ends, in case the leader has changed.
                 Optional<Outcome> outcome = await(upload);
                 JobView job = report(begun.job(), outcome);
                 if (job.state() != JobView.State.OPEN) {
@@ -119,7 +118,7 @@ final class ImportJobDriver {
                             .setState(Outcome.State.FAILED)
                             .setMessage(
                                     (why instanceof RemoteException
-                                                    ? "The storage did not take it from this machine: "
+                                                    ? "The upload from this machine to the storage failed: "
                                                     : "")
                                             + ErrorText.of(why))
                             .build());
@@ -141,7 +140,7 @@ final class ImportJobDriver {
         return cluster.write(api -> api.reportImport(report));
     }
 
-    /** The terminal gets every line, and the job's log as many as fit. */
+    /** Prints a log line, and queues it for the job's log unless the queue is full. */
     private void log(LogLine.Level level, String path, String message) {
         output.note(backup.name() + ": " + path + ": " + message);
         var _ =

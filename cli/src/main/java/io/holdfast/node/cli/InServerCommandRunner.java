@@ -30,7 +30,7 @@ import picocli.CommandLine.ParseResult;
  * </table>
  */
 public final class InServerCommandRunner implements AutoCloseable {
-    /** The longest answer of a node that is read: the heap is a server's. */
+    /** Limits the size of a node's response, to protect the server's heap. */
     static final int ANSWER_BYTES = 16 << 20;
 
     private static final int SCRATCH_BYTES = 8 << 20;
@@ -46,10 +46,10 @@ public final class InServerCommandRunner implements AutoCloseable {
     private boolean waiting;
 
     /**
-     * Prepares it. The person's folder is not needed afterwards.
+     * Copies the user's context, so the original folder is not needed afterwards.
      *
-     * @param contextFile {@code context.json} of the person, in any file system
-     * @param typed what the person has typed to confirm; empty for nothing
+     * @param contextFile the user's {@code context.json}, in any file system
+     * @param typedConfirmation the confirmation that the user typed; empty for none
      */
     public InServerCommandRunner(FilledCommandForm invocation, Path contextFile, String typed)
             throws IOException {
@@ -65,7 +65,7 @@ public final class InServerCommandRunner implements AutoCloseable {
         }
     }
 
-    /** Whether this thread runs such a command. */
+    /** Whether the current thread is running a command inside a server. */
     static boolean isCurrent() {
         return TERMINAL.isBound();
     }
@@ -75,7 +75,7 @@ public final class InServerCommandRunner implements AutoCloseable {
         return TERMINAL.get();
     }
 
-    /** Notes that the command of this thread, if it is such a one, leaves a request that waits. */
+    /** Records that the current thread's in-server command, if any, left a request awaiting approval. */
     static void leavesWaiting() {
         if (isCurrent()) {
             TERMINAL.get().leavesWaiting();
@@ -83,9 +83,9 @@ public final class InServerCommandRunner implements AutoCloseable {
     }
 
     /**
-     * Runs it in this thread, until it ends or that is interrupted.
+     * Runs the command in the calling thread until it ends or is interrupted.
      *
-     * @param err gets progress as a terminal does: a carriage return begins the line anew
+     * @param err receives progress like a terminal: a carriage return restarts the line
      * @return one of {@link ExitCode}
      */
     public int run(PrintWriter out, PrintWriter err, boolean json) {
@@ -113,7 +113,10 @@ public final class InServerCommandRunner implements AutoCloseable {
                 .call(() -> HoldfastCommand.run(line, out, err, args));
     }
 
-    /** Where an option's value may be left out, the parser can take that value for the next option. */
+    /**
+     * Rejects any parse that differs from the form. If an option's value is optional, the parser may mistake it for another
+     * option.
+     */
     private void requireIntended(ParseResult root) {
         ParseResult parsed = root;
         while (parsed.hasSubcommand()) {
@@ -136,17 +139,17 @@ public final class InServerCommandRunner implements AutoCloseable {
         }
     }
 
-    /** Whether it has stopped where it asks for the cluster's name, because that was not typed. */
+    /** Whether the command stopped because the user has not typed the cluster's name to confirm. */
     public boolean isUnconfirmed() {
         return unconfirmed;
     }
 
-    /** Whether it has left a request that waits for a second person. */
+    /** Whether the command left a request that awaits a second approver. */
     public boolean isWaiting() {
         return waiting;
     }
 
-    /** Drops its files. */
+    /** Discards the in-memory files. */
     @Override
     public void close() throws IOException {
         scratch.close();

@@ -52,7 +52,7 @@ final class InvitationCommand {
         }
     }
 
-    /** Ends an invitation. */
+    /** Withdraws an invitation. */
     @Command(
             name = "withdraw",
             description = "Invalidate an unused join command.",

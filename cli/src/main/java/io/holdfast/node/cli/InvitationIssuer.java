@@ -50,7 +50,7 @@ final class InvitationIssuer {
     private final RevocationLookup revocations;
     private final Map<String, ResourceView> open = new HashMap<>();
 
-    // These two are made once, however many are invited.
+    // Both are computed lazily and reused for all invitations.
     private @Nullable String archiveDigest;
     private @Nullable Map<Endpoint, String> knownStorages;
 
@@ -69,7 +69,7 @@ final class InvitationIssuer {
         return Optional.ofNullable(open.get(name));
     }
 
-    /** The invitation of that name, if nobody has come with it. */
+    /** Returns the invitation with this name, if it has not been used. */
     Optional<Invitation> untaken(String name) {
         return before(name).map(r -> Invitation.of(r.toResource())).filter(i -> !i.isTaken());
     }
@@ -121,7 +121,7 @@ final class InvitationIssuer {
                 invitation.until().toString());
     }
 
-    /** A client as it is recorded now, and the lines for its agents. */
+    /** A saved client and the join commands for its agents. */
     record Agents(ResourceView client, List<JoinShellSnippet> join) {
         String text() {
             return join.stream().map(JoinShellSnippet::text).collect(Collectors.joining())
@@ -132,10 +132,10 @@ final class InvitationIssuer {
     }
 
     /**
-     * Writes a client with the present secret of its keys, and invites its agents.
+     * Saves a client with its current secret, and invites its agents.
      *
-     * @param read the client, with the version that is replaced
-     * @param sites of these, each at which it has an address
+     * @param current the client at the version to replace
+     * @param sites where to invite agents; a site at which the client has no address is skipped
      */
     Saved<Agents> agents(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
         Draft draft = draft(read, keys, sites);
@@ -144,10 +144,10 @@ final class InvitationIssuer {
         return saved.with(new Agents(saved.result().getFirst(), draft.lines()));
     }
 
-    /** A client and the invitations of its agents, to be written in this order; and the lines that work then. */
+    /** The resources to write, in order (a client, then its agents' invitations), and the resulting join commands. */
     record Draft(List<ResourceView> writes, List<JoinShellSnippet> lines) {}
 
-    /** What {@link #agents} writes. */
+    /** Prepares the writes of {@link #inviteAgents} without saving them. */
     Draft draft(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
         ClientResource client = ClientResource.of(read.toResource());
         List<ResourceView> writes =
@@ -207,7 +207,7 @@ final class InvitationIssuer {
         return archiveDigest;
     }
 
-    /** A stand-in often lives on DR's server, whose storage may have the agents' usual port. */
+    /** A stand-in often runs on DR's server, whose storage service may use the default agent port. */
     private void requireNoStorage(Endpoint address) {
         if (storages().containsKey(address)) {
             throw new CliException(
@@ -219,7 +219,7 @@ final class InvitationIssuer {
         }
     }
 
-    /** The storages of both sites, each with the device that it owns. */
+    /** Returns the device address of each storage service at both sites. */
     private Map<Endpoint, String> storages() {
         if (knownStorages == null) {
             knownStorages = readStorages();
@@ -255,10 +255,11 @@ final class InvitationIssuer {
     }
 
     /**
-     * Invites a node that the MBR lists. Its storage's port and device are those of the cluster state: for a storage node, those of its site.
+     * Invites a node that the MBR lists. Its storage port and device come from the cluster state; a storage node gets those of
+     * its site.
      *
-     * @param issuer the same as {@code members}, sealed
-     * @param first whether it has never run
+     * @param issuer the encrypted files of {@code memberCa}
+     * @param isNew whether the node has never run
      */
     Saved<JoinShellSnippet> node(
             String id,

@@ -14,7 +14,6 @@ final class InviteExpiryOption {
             description = "Validity of the join command, as in 30m; at most 7d. Default: 4h.")
     private String valid = "4h";
 
-    /** What was given. */
     Duration time() {
         Duration time = TimeSpan.parse(valid);
         if (!time.isPositive() || time.compareTo(LONGEST) > 0) {

@@ -30,7 +30,6 @@ import java.util.stream.Stream;
 final class IssuerRotation {
     private static final String FIRST = "members";
 
-    /** So many fit into one revocation. */
     private static final int SUBJECTS = 100;
 
     private final ClusterClient cluster;
@@ -39,7 +38,7 @@ final class IssuerRotation {
         this.cluster = cluster;
     }
 
-    /** The CA that follows the current one. It ends with the root. */
+    /** Creates the next member CA, which expires with the root CA. */
     static CertificateAuthority successor(CertificateAuthority root, CertificateAuthority current) {
         return root.createIssuing(
                 name(number(current) + 1),
@@ -71,12 +70,12 @@ final class IssuerRotation {
                 .toList();
     }
 
-    /** Whether a CA before this one is still valid. */
+    /** Whether a predecessor of this CA is not revoked yet. */
     boolean isUnfinished(CertificateAuthority members) {
         return !unrevokedBefore(members).isEmpty();
     }
 
-    /** Refuses what would cut a node off, or leave nobody to approve. */
+    /** Refuses a rotation that would lock out a node or revoke the approvers. */
     void requirePossible() {
         var _ = nodeChains();
         if (cluster.read(api -> api.approvals()).on()) {
@@ -99,7 +98,7 @@ final class IssuerRotation {
         }
     }
 
-    /** The certificates of all nodes in all their roles. */
+    /** Returns the certificate chains of all nodes in all their roles. Fails if a node is unreachable. */
     private List<List<X509Certificate>> nodeChains() {
         List<CertificateView> all = cluster.read(api -> api.certificates());
         requireNone(
@@ -119,7 +118,7 @@ final class IssuerRotation {
         return chain.getLast().equals(members.chain().getFirst());
     }
 
-    /** A member takes only a certificate that ends later than its present one. */
+    /** Returns a validity that outlasts {@code old}, since members only accept a certificate that expires later. */
     private static Duration outlasting(X509Certificate old) {
         Duration left = Duration.between(now(), old.getNotAfter().toInstant()).plusMinutes(1);
         return left.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0
@@ -127,7 +126,7 @@ final class IssuerRotation {
                 : ClusterFolderCreator.MEMBER_VALIDITY;
     }
 
-    /** Moves this operator's certificate to the CA, if it is another's. */
+    /** Reissues this operator's certificate under the CA, unless it is from that CA already. */
     void recertifySelf(CertificateAuthority members) throws CertificateException, IOException {
         TlsMaterial own = cluster.identity();
         if (!isUnder(own.chain(), members)) {
@@ -141,7 +140,7 @@ final class IssuerRotation {
     /**
      * Moves nodes, users and method statements to the CA, and revokes its predecessors.
      *
-     * @return who is revoked with them
+     * @return the subjects that are revoked with them
      */
     List<String> finish(CertificateAuthority members, String reason)
             throws CertificateException, IOException {
@@ -155,7 +154,7 @@ final class IssuerRotation {
         left.addAll(subjects(Resource.Type.PORTAL, PeerIdentity.PORTAL));
         left.remove(cluster.identity().identity().subject());
         String why = reason.isEmpty() ? "key rotate" : "key rotate: " + reason;
-        // By name too, so that lists show them as revoked.
+        // Also revoke them by name, so that listings show them as revoked.
         for (List<String> some : Lists.partition(left, SUBJECTS)) {
             var _ = RevokeSupport.revoke(cluster, some, why);
         }

@@ -120,7 +120,7 @@ final class JobCommand {
                                     target.toString()));
         }
 
-        /** Refuses a parameter that the backup would not follow. */
+        /** Rejects identifier parameters that the backup would ignore. */
         private static void requireObeyed(Identifier input, ClientResource client) {
             for (Identifier.Param param : input.params()) {
                 String name = name(param);
@@ -138,7 +138,10 @@ final class JobCommand {
             }
         }
 
-        /** Null for the client's own sources: of several, the location is only the folder that they are in. */
+        /**
+         * Returns the source to back up, or null for the client's own sources. With several, the location is only their common
+         * folder.
+         */
         private static @Nullable String source(Identifier input, ClientResource client) {
             List<String> several = values(input, "source");
             if (several.isEmpty()) {
@@ -222,7 +225,10 @@ final class JobCommand {
             }
         }
 
-        /** Where a piece of several sources has the one that is meant: of that name, or else the only one of that method. */
+        /**
+         * Returns the folder of the target's source in a multi-source backup: the source with that name, or else the only one
+         * of that method.
+         */
         private static Optional<String> folderOf(PieceView piece, Source target) {
             List<Source> fitting =
                     piece.sources().stream()

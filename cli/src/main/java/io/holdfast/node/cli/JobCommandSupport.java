@@ -25,25 +25,25 @@ import org.jspecify.annotations.Nullable;
 final class JobCommandSupport {
     private static final long PATIENCE_NANOS = 60_000_000_000L;
 
-    /** How long the other site may be away before a backup is not waited for any more. */
+    /** How long the other site may be unreachable before the command stops waiting for it. */
     private static final long AWAY_NANOS = 5_000_000_000L;
 
-    /** How often a command that waits for the other site asks whether one of {@link #STUCK} is the reason. */
+    /** How often to check for {@link #BLOCKING_PROBLEMS} while waiting for the other site. */
     private static final long STUCK_NANOS = 45_000_000_000L;
 
     private static final List<String> STUCK = List.of("damage", "unreachable");
 
     private JobCommandSupport() {}
 
-    /** A new id for a job, which is also the id of the wish to start it. */
+    /** Returns a new id. A job's id also identifies the request that starts it. */
     static UUID newId() {
         return Uuid7.of(InstantSource.system().millis(), new SecureRandom());
     }
 
     /**
-     * Starts a job. When the answer is lost, looks whether it was started before it says so.
+     * Starts a job. If the response is lost, checks whether the job exists before reporting an error.
      *
-     * @param id what {@code start} asks for
+     * @param id the job id that {@code start} requests
      */
     static JobView start(ClusterClient cluster, UUID id, Function<NodeApi, JobView> start) {
         try {
@@ -61,10 +61,9 @@ final class JobCommandSupport {
     }
 
     /**
-     * Watches a job until it has ended; one that is checkpointed until what goes on with it has, if that is
-     * opened soon.
+     * Waits for a job to end. Follows a checkpointed backup to its successor, if that starts soon.
      *
-     * @throws ApiException UNKNOWN when no node could tell for a minute
+     * @throws ApiException UNKNOWN if no node reports the job for a minute
      */
     static JobView await(ClusterClient cluster, JobView started, CommandOutput output) {
         JobView job = started;
@@ -120,12 +119,12 @@ final class JobCommandSupport {
         return job;
     }
 
-    /** Waits before the next question: a twentieth of the time so far, so that a short job is seen to end at once. */
+    /** Sleeps for a twentieth of the elapsed time (30 to 400 ms), so that the end of a short job is noticed promptly. */
     static void pause(long beganNanos) throws InterruptedException {
         Thread.sleep(Math.clamp((System.nanoTime() - beganNanos) / 20_000_000, 30, 400));
     }
 
-    /** What is said when the command is ended from outside, as by Ctrl-C, while it watches a job. */
+    /** Prints a notice if the command is terminated, as by Ctrl-C, while it waits for a job. */
     static final class InterruptNotice implements AutoCloseable {
         private final Thread hook;
 
@@ -139,12 +138,12 @@ final class JobCommandSupport {
             try {
                 Runtime.getRuntime().removeShutdownHook(hook);
             } catch (IllegalStateException e) {
-                // The process ends already, and it is being said.
+                // The JVM is already shutting down, and the hook is running.
             }
         }
     }
 
-    /** Whether another job goes on with a checkpointed backup, or may soon. */
+    /** Whether a checkpointed backup has a successor job, or may get one soon. */
     private static boolean goesOn(JobView job, long since) {
         return job.state() == JobView.State.CHECKPOINTED
                 && job.jobKind().writesBackup()
@@ -152,10 +151,10 @@ final class JobCommandSupport {
     }
 
     /**
-     * Watches a backup that has ended until it is green.
+     * Waits for a finished backup to become green.
      *
-     * @param level that is waited for; null: what the job's policy asks for
-     * @return the job, green or not: it is not waited for while the other site is away
+     * @param level the level to wait for; null for that of the job's policy
+     * @return the job, which may not be green: the wait ends if the other site is unreachable
      */
     static JobView awaitGreen(
             ClusterClient cluster, JobView ended, @Nullable GreenAt level, CommandOutput output) {
@@ -207,7 +206,7 @@ final class JobCommandSupport {
         return level == null ? GreenAt.ofWord(job.safety().greenAt()) : level;
     }
 
-    /** Whether a job has ended well, and not reached a level that it still may reach. */
+    /** Whether a successful backup has not reached the level yet, but still can. */
     private static boolean waits(JobView job, @Nullable GreenAt level) {
         String reached = job.safety().reached();
         return job.jobKind().writesBackup()
@@ -216,7 +215,7 @@ final class JobCommandSupport {
                 && GreenAt.ofWord(reached).compareTo(wanted(job, level)) < 0;
     }
 
-    /** As {@link #exitCode(JobView)}, and 4 for a backup that has not reached a level. */
+    /** Like {@link #exitCode(JobView)}, but {@link ExitCode#UNKNOWN} for a backup that has not reached the level. */
     static int exitCode(JobView job, @Nullable GreenAt level) {
         return waits(job, level) || lost(job) ? ExitCode.UNKNOWN : exitCode(job);
     }
@@ -252,7 +251,6 @@ final class JobCommandSupport {
                 CliFormat.seconds(p.seconds()));
     }
 
-    /** 0: done or running. 1: failed or cancelled. 4: it goes on later. 6: done, and something was left out. */
     static int exitCode(JobView job) {
         return switch (job.state()) {
             case OPEN, COMPLETE -> ExitCode.DONE;
@@ -266,7 +264,6 @@ final class JobCommandSupport {
         return protection == Protection.NOT_APPLICABLE ? "-" : protection.name();
     }
 
-    /** A job in full. */
     static String show(JobView job) {
         JobView.Progress p = job.progress();
         StringBuilder text = new StringBuilder();
@@ -402,7 +399,7 @@ final class JobCommandSupport {
                 + green(job);
     }
 
-    /** {@code , green at dr-log}, {@code , waiting for the other site}; nothing for what is no good backup. */
+    /** Returns a suffix such as {@code , green (dr-log)} or {@code , waiting for the other site}; empty if neither applies. */
     static String green(JobView job) {
         JobView.Safety safety = job.safety();
         if (!job.jobKind().writesBackup()) {
@@ -414,7 +411,7 @@ final class JobCommandSupport {
                 : safety.green() ? ", green (" + safety.reached() + ")" : "";
     }
 
-    /** {@code , goes on as JOB} or {@code , will go on}; nothing for what is not checkpointed. */
+    /** Returns the suffix {@code , continues as JOB} or {@code , will continue}; empty unless the job is a checkpointed backup. */
     static String successor(JobView job) {
         if (job.state() != JobView.State.CHECKPOINTED || !job.jobKind().writesBackup()) {
             return "";

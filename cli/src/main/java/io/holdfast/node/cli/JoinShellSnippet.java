@@ -14,17 +14,17 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The shell command to paste so that a machine or a person joins. The token is passed through the shell builtin {@code echo}, so it
+ * The shell command that joins a machine or an operator. The token is passed through the shell builtin {@code echo}, so it
  * never appears in the process list.
  *
- * @param invitation its name
- * @param where the machine, for display
- * @param line to paste
- * @param token the one in the line, for programs
- * @param until when it expires
+ * @param invitation the invitation's name
+ * @param where the target machine, for display
+ * @param line the command to paste
+ * @param token the token in that command, for scripts
+ * @param until when the token expires
  */
 record JoinShellSnippet(String invitation, String where, String line, String token, String until) {
-    /** For a machine that has the program. */
+    /** Returns the join command for a machine with Holdfast installed. */
     static String installed(JoinToken token) {
         return "echo '"
                 + token.print()
@@ -35,8 +35,8 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
     }
 
     /**
-     * For a machine that has nothing. The line names the digest of the script, and the script that of the program: neither
-     * the network nor a server is trusted with what runs as root.
+     * Returns the join command for a machine without Holdfast. It pins the script's digest, and the script pins the agent's, so
+     * neither the network nor a server controls what runs as root.
      */
     static String fetching(JoinToken token, String script) {
         return "f=$(mktemp) && { "
@@ -52,7 +52,7 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
                 + "' | sh \"$f\"";
     }
 
-    /** The script that fetches exactly this archive, which has this digest. */
+    /** Returns the script that downloads the archive, verifies its digest and installs it. */
     static String script(JoinToken token, Path archive, String digest) throws IOException {
         return installing("join.sh", digest)
                 .replace(
@@ -63,7 +63,7 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
                 .replace("{{bytes}}", Long.toString(2 * Files.size(archive)));
     }
 
-    /** Fills an empty file with a script that has the token, and with the archive that it installs. */
+    /** Writes a self-contained installer: a script with the token, followed by the agent archive. */
     void writeBootstrap(Path archive, Path file) throws IOException {
         String script =
                 installing("bootstrap.sh", JoinToken.digest(archive))
@@ -77,7 +77,7 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
         }
     }
 
-    /** A script that obtains the archive, and then the one that installs it. */
+    /** Concatenates a script that obtains the archive with the script that installs it. */
     private static String installing(String obtains, String digest) throws IOException {
         return (resource(obtains) + resource("install.sh")).replace("{{sha256}}", digest);
     }
@@ -93,7 +93,7 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
         return "https://" + door + "/join/" + token.invitation();
     }
 
-    /** For display. */
+    /** Returns the command with instructions for the user. */
     String text() {
         return "Paste this on "
                 + where

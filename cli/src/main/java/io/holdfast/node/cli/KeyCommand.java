@@ -42,9 +42,9 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast key list"})
 final class KeyCommand {
     /**
-     * A key as people see it.
+     * A key as it is printed.
      *
-     * @param clients names of those that are sealed with it
+     * @param clients the names of the clients that use the key
      * @param share whether this operator can add clients to it without the passphrase
      * @param retired whether a rotation has replaced it
      */
@@ -106,7 +106,7 @@ final class KeyCommand {
         return views.stream().map(view -> DomainKeyResource.of(view.toResource())).toList();
     }
 
-    /** What opens this cluster's keys. The caller wipes the passphrase. */
+    /** Returns an opener for the cluster's domain keys. The caller wipes the passphrase. */
     static DomainKeyOpener opener(ClusterClient cluster, char[] passphrase) {
         return DomainKeyOpener.of(keys(all(cluster)), passphrase);
     }
@@ -122,7 +122,7 @@ final class KeyCommand {
         }
     }
 
-    /** Makes a key, and gives this operator a share of it. The passphrase must have been checked. */
+    /** Creates a domain key, and saves its enrolment key for this operator. The passphrase must have been verified. */
     static Saved<ResourceView> make(ClusterClient cluster, String name, DomainKeyOpener keys)
             throws IOException {
         DomainKeyResource key;
@@ -132,7 +132,7 @@ final class KeyCommand {
             throw new IllegalStateException("The passphrase was not checked", e);
         }
         ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
-        // First the share: one without its key harms nobody.
+        // Save the enrolment key first: it is harmless if the write below fails.
         DomainEnrolmentKey.of(key.domain(), open(key, keys)).save(cluster.context().identity());
         return cluster.write(api -> api.putResource(resource));
     }
@@ -161,7 +161,7 @@ final class KeyCommand {
             }
         }
 
-        /** @param keys names of all keys; the passphrase has opened each */
+        /** @param keys the names of all keys, each of which the passphrase has unlocked */
         abstract void run(
                 ClusterClient cluster,
                 CommandOutput output,
@@ -239,7 +239,7 @@ final class KeyCommand {
         }
     }
 
-    /** Tries the passphrase. */
+    /** Verifies the passphrase. */
     @Command(
             name = "check",
             description = "Check that the passphrase opens every key.",

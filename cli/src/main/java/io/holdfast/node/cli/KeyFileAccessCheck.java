@@ -9,15 +9,15 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks that a node can read a bucket's key file. Root tries the bucket with it, but the node runs as another user. */
+/** Checks that a node can read a bucket's key. The bucket may be tested as root, while the node runs as another user. */
 final class KeyFileAccessCheck {
     private KeyFileAccessCheck() {}
 
     /**
-     * Checks a key that is in no file of its own.
+     * Checks a key that was not given with {@code --credentials}.
      *
-     * @return a warning, where the node has the key only if it is started like this command
-     * @throws CliException when the key is the caller's, and the node runs as somebody else
+     * @return a warning if the node needs this command's environment to find the key
+     * @throws CliException if the key is the caller's and the node runs as another user
      */
     static Optional<String> check(AccessKeySource source, String caller, String node) {
         if (!source.isOfProcess()) {
@@ -38,11 +38,11 @@ final class KeyFileAccessCheck {
     }
 
     /**
-     * Judges by owner and mode; a right of the group is taken to be meant for the node.
+     * Checks a key file's owner and mode. Group permissions are assumed to apply to the node.
      *
-     * @param ofNode a file that the node's user owns
-     * @return a warning, when everybody can read the key
-     * @throws CliException when the node cannot
+     * @param nodeOwnedFile a file that the node's user owns
+     * @return a warning if the key is world-readable
+     * @throws CliException if the node cannot read the key
      */
     static Optional<String> check(Path key, Path ofNode) throws IOException {
         UserPrincipal node = Files.getOwner(ofNode);

@@ -12,7 +12,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Ends the wait of dedup domain moves for a DR site that was lost while they were written. */
+/** Releases dedup domain moves that are waiting for an unreachable DR site. */
 @Command(
         name = "release",
         description = {
@@ -31,7 +31,11 @@ final class KeyReleaseCommand extends ApiCommand {
                 .toList();
     }
 
-    /** Tells the user of clients whose new keys wait for DR. @return whether there are any */
+    /**
+     * Warns about clients whose new keys have not reached DR.
+     *
+     * @return whether there are any
+     */
     static boolean warnOfPending(ClusterClient cluster) {
         int clients = pending(cluster).size();
         if (clients > 0) {

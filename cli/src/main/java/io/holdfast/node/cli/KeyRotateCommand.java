@@ -28,7 +28,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Replaces the keys that a leaked passphrase has exposed. What is left to do is read from the cluster, so a repetition continues. */
+/** Replaces the keys that a leaked passphrase has exposed. Progress is read from the cluster, so a rerun resumes the rotation. */
 @Command(
         name = "rotate",
         description = {
@@ -104,7 +104,7 @@ final class KeyRotateCommand extends ApiCommand {
         }
     }
 
-    /** @param given the new passphrase, if a file has it */
+    /** @param fromFile the new passphrase, if it was given in a file */
     private int rotate(
             ClusterClient cluster,
             CommandOutput output,
@@ -127,7 +127,7 @@ final class KeyRotateCommand extends ApiCommand {
             saved = Optional.of(begin(cluster, output, editor, passphrase, given));
         }
         boolean newCa = !keepCa && issuers.isUnfinished(editor.members());
-        // First, because agents will refuse a move that is signed under the former CA.
+        // Must come first: agents will refuse a move that is signed under the former CA.
         issuers.recertifySelf(editor.members());
         Set<UUID> oldWalJobs = domains.isUnfinished() ? openWalJobs(cluster) : Set.of();
         DomainRotation.Moved moved = domains.moveClients(unprotected);
@@ -157,7 +157,11 @@ final class KeyRotateCommand extends ApiCommand {
                 .collect(Collectors.toSet());
     }
 
-    /** Waits for the leader to end these WAL jobs, which store new transactions under the old keys. @return whether it has */
+    /**
+     * Waits for the leader to end these WAL jobs, which store new transactions under the old keys.
+     *
+     * @return false on timeout
+     */
     private static boolean awaitEnd(ClusterClient cluster, Set<UUID> walJobs) {
         long deadline = System.nanoTime() + WAL_WAIT.toNanos();
         while (!walJobs.isEmpty() && !Collections.disjoint(walJobs, openWalJobs(cluster))) {
@@ -170,7 +174,7 @@ final class KeyRotateCommand extends ApiCommand {
         return true;
     }
 
-    /** Checks all that can be checked, asks, and writes the new keyring and keys. */
+    /** Checks the preconditions, asks for confirmation, and writes the new keyring and keys. */
     private Saved<?> begin(
             ClusterClient cluster,
             CommandOutput output,

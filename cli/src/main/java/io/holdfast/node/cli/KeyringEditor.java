@@ -54,7 +54,7 @@ final class KeyringEditor {
     private List<ResourceView> keys;
     private Keyring.Unlocked keyring;
 
-    /** Checks the passphrase, and writes nothing. The caller wipes it when this is no longer used. */
+    /** Verifies the passphrase without changing the cluster. The caller wipes it once done with the editor. */
     KeyringEditor(ClusterClient cluster, char[] passphrase) throws IOException {
         this.cluster = cluster;
         this.passphrase = passphrase;
@@ -111,12 +111,11 @@ final class KeyringEditor {
                                 "See: holdfast key list."));
     }
 
-    /** The keyring as it is; for a cluster without one, as it will be made. */
+    /** Returns the current keyring or, if the cluster has none yet, the one that will be created. */
     Keyring.Unlocked keyring() {
         return keyring;
     }
 
-    /** The member CA in that keyring. */
     CertificateAuthority members() {
         return members;
     }
@@ -130,7 +129,7 @@ final class KeyringEditor {
         return KeyCommand.open(key, opener);
     }
 
-    /** Writes a keyring with a new master secret, this one passphrase, and this member CA. */
+    /** Writes a keyring with a new master secret, a single passphrase, and the given member CA. */
     Saved<?> rotate(char[] next, CertificateAuthority successor) throws IOException {
         convert();
         Optional<KeyPair> clusterKey =
@@ -150,7 +149,7 @@ final class KeyringEditor {
         return saved;
     }
 
-    /** The keys in use that a master secret from before a rotation opens. */
+    /** Returns the active keys that are still encrypted under a master secret from before a rotation. */
     private List<ResourceView> keysToReplace() throws IOException {
         List<ResourceView> found = new ArrayList<>();
         for (ResourceView view : keys) {
@@ -167,7 +166,11 @@ final class KeyringEditor {
         return !keysToReplace().isEmpty();
     }
 
-    /** Gives each of them a new dedup domain, after a retired copy has taken the old one. @return the last write */
+    /**
+     * Gives each of {@link #keysToReplace} a new dedup domain, after saving the old domain in a retired copy.
+     *
+     * @return the last write, if any
+     */
     Optional<Saved<?>> replaceKeys() throws IOException {
         Optional<Saved<?>> saved = Optional.empty();
         Set<String> names = keys.stream().map(ResourceView::name).collect(Collectors.toSet());
@@ -195,18 +198,18 @@ final class KeyringEditor {
         return saved;
     }
 
-    /** The next revision, with a passphrase added or replaced. */
+    /** Returns the keyring's next revision, with a passphrase added or replaced. */
     Keyring.Unlocked with(String name, char[] next) {
         requireNew(next);
         return keyring.with(name, next, author, random);
     }
 
-    /** The next revision, with a passphrase removed. */
+    /** Returns the keyring's next revision, with a passphrase removed. */
     Keyring.Unlocked without(String name) {
         return keyring.without(name, author);
     }
 
-    /** With one passphrase under two names, removing either would withdraw nothing. */
+    /** Rejects a passphrase that is in use: if it had two names, removing one would not withdraw it. */
     void requireNew(char[] next) {
         Optional<String> name = nameOf(next);
         if (name.isPresent()) {
@@ -228,7 +231,7 @@ final class KeyringEditor {
         }
     }
 
-    /** Makes this the cluster's keyring. */
+    /** Saves a revision as the cluster's keyring. */
     Saved<?> save(Keyring.Unlocked next) throws IOException {
         convert();
         keyring = next;
@@ -241,8 +244,8 @@ final class KeyringEditor {
     }
 
     /**
-     * Puts the keys that are still encrypted with the passphrase itself under the master secret, the keyring's holder first. The same
-     * passphrase opens each key before and after, so this can stop anywhere.
+     * Re-encrypts under the master secret the keys that are still encrypted with the passphrase itself, the keyring's holder
+     * first. Safe to interrupt, since the same passphrase opens each key before and after.
      */
     private void convert() throws IOException {
         List<ResourceView> converted = new ArrayList<>();
@@ -282,7 +285,11 @@ final class KeyringEditor {
         return saved;
     }
 
-    /** Waits for the nodes that answer to have the keyring in all their files. @return those that do not */
+    /**
+     * Waits until the reachable nodes have the keyring in all their files.
+     *
+     * @return the ids of the nodes that have not confirmed it
+     */
     List<String> awaitNodes() {
         List<OperatorContext.Node> nodes = nodesWithKeys(cluster);
         long end = System.nanoTime() + PATIENCE.toNanos();
@@ -296,7 +303,7 @@ final class KeyringEditor {
         }
     }
 
-    /** All but a witness. The context lacks the storage nodes. */
+    /** Returns all nodes except the witness. Uses the cluster status, because the context omits storage nodes. */
     static List<OperatorContext.Node> nodesWithKeys(ClusterClient cluster) {
         return cluster.read(api -> api.status()).members().stream()
                 .map(m ->

@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Lists what is in a data piece. */
+/** Lists the files in a backup. */
 @Command(
         name = "ls",
         description =

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Prints man pages, made of the texts that {@code --help} shows. */
+/** Prints man pages generated from the {@code --help} texts. */
 @Command(
         name = "man",
         description = "Print the man page of a command, or write those of all commands.",
@@ -150,7 +150,7 @@ final class ManCommand implements Callable<Integer> {
         line(page, String.join(" ", description));
     }
 
-    /** A line that begins with a dot or a quote would be read as a request. */
+    /** Escapes a leading dot or quote, which roff would read as a request. */
     private static void line(StringBuilder page, String text) {
         String escaped = escaped(text);
         page.append(escaped.startsWith(".") || escaped.startsWith("'") ? "\\&" : "")

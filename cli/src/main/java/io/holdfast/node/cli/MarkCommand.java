@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Records an operator's judgement of a backup. */
+/** Marks a backup as good or bad. */
 @Command(
         name = "mark",
         description = {

@@ -28,23 +28,23 @@ final class MemberCaOptions {
             description = "First line: the passphrase that opens the issuer. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    /** The folder that was named, or the context's. */
+    /** Returns {@code --cluster-dir} if given, or else the context's folder. */
     Path clusterDir(Path ofContext) {
         return clusterDir == null ? ofContext : clusterDir;
     }
 
-    /** The issuer as it lies there, to be passed on. */
+    /** Returns the member CA's files, still encrypted, for passing to a new member. */
     EscrowedFiles sealed(Path ofContext) throws IOException {
         return EscrowedFiles.issuer(clusterDir(ofContext));
     }
 
-    /** Asks for the passphrase and opens the issuer, once the operator's folder has the cluster's current passphrases. */
+    /** Updates the operator's folder to the cluster's current passphrases, then unlocks the member CA. */
     CertificateAuthority open(ClusterClient cluster) throws IOException {
         var _ = cluster.look(cluster.context().nodes());
         return open(cluster.context().clusterDir());
     }
 
-    /** The same with the folder as it is. */
+    /** Reads the passphrase and unlocks the member CA, without contacting the cluster. */
     CertificateAuthority open(Path ofContext) throws IOException {
         Path folder = ClusterFolderLayout.members(clusterDir(ofContext));
         UnreadableFileExplainer.requireReadable(folder);
@@ -62,7 +62,7 @@ final class MemberCaOptions {
         }
     }
 
-    /** Opens the issuer in its own folder. The caller wipes the passphrase. */
+    /** Unlocks the CA stored in {@code folder}. The caller wipes the passphrase. */
     static CertificateAuthority open(Path folder, char[] passphrase) throws IOException {
         try {
             return CertificateAuthority.open(

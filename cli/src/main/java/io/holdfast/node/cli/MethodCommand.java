@@ -47,7 +47,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast method list"})
 final class MethodCommand {
-    /** What the nodes say of their packages and of the agents. */
+    /** The nodes' reports on their packages and agents. */
     private record Reports(List<MethodApi.Repository> answers, List<String> silent) {
         static Reports of(MethodStatementClient repository, @Nullable String method) {
             Reports reports = new Reports(new ArrayList<>(), new ArrayList<>());
@@ -75,7 +75,7 @@ final class MethodCommand {
                     .toList();
         }
 
-        /** The newest for each agent. */
+        /** Returns the newest check of each agent. */
         List<Check> checks(String method) {
             Map<String, Check> newest = new TreeMap<>();
             answers.stream()
@@ -302,7 +302,7 @@ final class MethodCommand {
         }
     }
 
-    /** Runs the protocol with one client. */
+    /** Checks one client's agents, and pushes missing or outdated methods. */
     @Command(
             name = "push",
             description = {

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 final class MethodEditCommands {
     private static final int FIRST_PERCENT = 5;
 
-    /** Every client has these built in, so even their first package replaces something. */
+    /** Every client has these methods built in, so even their first package is an upgrade. */
     private static final Set<String> EVERYWHERE = Set.of(PackageManifest.AGENT, Source.FILES);
 
     private MethodEditCommands() {}
@@ -60,7 +60,7 @@ final class MethodEditCommands {
                                 + "\n");
     }
 
-    /** A version that a method has packages of. */
+    /** Parses a version, and requires that the method has a package of it. */
     private static Release listed(MethodRollout rollout, String version) {
         return Release.parse(version)
                 .filter(rollout.versions()::contains)
@@ -161,7 +161,7 @@ final class MethodEditCommands {
             String name = before.name();
             Release version = item.version();
             if (before.packages().contains(item)) {
-                return before; // only its bytes are wanted again
+                return before; // already listed; only upload it again
             }
             if (item.platforms().stream().anyMatch(p -> before.item(version, p).isPresent())) {
                 throw new CliException(
@@ -186,7 +186,7 @@ final class MethodEditCommands {
             MethodRollout rollout = before.with(item);
             if (!isAbove(
                     version, before.next().map(MethodRollout.Stage::version).or(before::current))) {
-                return rollout; // for another platform, or for a rollback to come
+                return rollout; // for another platform, or for a future rollback
             }
             boolean replaces = before.current().isPresent() || EVERYWHERE.contains(name);
             return repository.staged(
@@ -195,7 +195,11 @@ final class MethodEditCommands {
                     Objects.requireNonNullElse(percent, replaces ? FIRST_PERCENT : 100));
         }
 
-        /** Gives the package to every node, before the cluster state names it. @return a line for each that lacks it */
+        /**
+         * Uploads the package to every node, before the cluster state refers to it.
+         *
+         * @return a warning for each node that did not receive it
+         */
         private static List<String> upload(
                 MethodStatementClient repository,
                 Path path,
@@ -262,7 +266,7 @@ final class MethodEditCommands {
         }
     }
 
-    /** Widens a roll-out. */
+    /** Rolls a version out to more clients. */
     @Command(
             name = "rollout",
             description = "Roll out a newer version to more clients. Clients that have it keep it.",
@@ -317,7 +321,7 @@ final class MethodEditCommands {
         }
     }
 
-    /** Takes clients back. */
+    /** Rolls clients back to an earlier version. */
     @Command(
             name = "rollback",
             description =

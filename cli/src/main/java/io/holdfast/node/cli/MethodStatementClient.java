@@ -28,9 +28,9 @@ final class MethodStatementClient {
     /**
      * A statement in the cluster state.
      *
-     * @param version of its resource
-     * @param signer empty when agents refuse it
-     * @param problem why they do
+     * @param version the version of its resource
+     * @param signer empty if the signature is invalid, so that agents reject the statement
+     * @param problem why the signature is invalid
      */
     record Entry(AdminStatement statement, long version, Optional<String> signer, String problem) {}
 
@@ -62,7 +62,7 @@ final class MethodStatementClient {
         return Optional.ofNullable(entries.get(type.word() + " " + name));
     }
 
-    /** That of a method. @throws Problem when there is none */
+    /** @throws CliException if the repository has no such method */
     Entry method(String name) {
         return entry(Resource.Type.METHOD, name)
                 .orElseThrow(() ->
@@ -72,7 +72,11 @@ final class MethodStatementClient {
                                 "See: holdfast method list"));
     }
 
-    /** What is said of a method, to be changed. @throws Problem when nobody vouches for it any more */
+    /**
+     * Returns a method's rollout, for editing.
+     *
+     * @throws CliException if its signature is no longer valid
+     */
     MethodRollout rollout(String name) {
         Entry entry = method(name);
         if (entry.signer().isEmpty()) {
@@ -88,7 +92,10 @@ final class MethodStatementClient {
         return (MethodRollout) entry.statement();
     }
 
-    /** The same, or a new beginning: nobody signs what a revoked operator may have written. */
+    /**
+     * Returns a method's rollout, or an empty one if none is validly signed. A revoked operator's statement must not be signed
+     * again.
+     */
     MethodRollout rolloutOrNone(String name) {
         return entry(Resource.Type.METHOD, name)
                 .filter(entry -> entry.signer().isPresent())
@@ -96,7 +103,7 @@ final class MethodStatementClient {
                 .orElse(MethodRollout.none(name));
     }
 
-    /** The keys of a vendor; none when it is not trusted. */
+    /** Returns a vendor's keys; empty if the vendor is not trusted. */
     List<PublicKey> keys(String vendor) {
         return entry(Resource.Type.VENDOR, vendor)
                 .filter(entry -> entry.signer().isPresent())
@@ -104,7 +111,7 @@ final class MethodStatementClient {
                 .orElse(List.of());
     }
 
-    /** The clients that are backed up, and need a method. */
+    /** Returns the active clients that need a method. */
     List<ResourceView> users(String method) {
         return cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                 .filter(view -> {
@@ -117,7 +124,7 @@ final class MethodStatementClient {
                 .toList();
     }
 
-    /** A version for a part of a method's clients. */
+    /** Returns the rollout with a version staged for a percentage of the method's clients. */
     MethodRollout staged(MethodRollout rollout, Release version, int percent) {
         if (percent < 1 || percent > 100) {
             throw new CliException(
@@ -131,19 +138,19 @@ final class MethodStatementClient {
                 users(rollout.name()).stream().map(c -> c.id().toString()).toList());
     }
 
-    /** Signs and writes what is said of a vendor from now on. */
+    /** Signs and saves a vendor's trusted keys. */
     Saved<VendorTrustStatement> trust(String vendor, List<PublicKey> keys) {
         return write(
                 new VendorTrustStatement(
                         vendor, time(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
     }
 
-    /** The same of a method. */
+    /** Signs and saves a method's rollout. */
     Saved<MethodRollout> say(MethodRollout rollout) {
         return write(rollout.at(time(Resource.Type.METHOD, rollout.name())));
     }
 
-    /** Now; but later than what is said, unless nobody has signed that. */
+    /** Returns the current time, advanced if needed past that of the existing, validly signed statement. */
     private Instant time(Resource.Type type, String name) {
         long said =
                 entry(type, name)
@@ -161,7 +168,7 @@ final class MethodStatementClient {
         return cluster.write(api -> api.putResource(view)).with(statement);
     }
 
-    /** Signs this operator's statements again, as they are: each counts only as long as its certificate. */
+    /** Signs this operator's statements again, unchanged, since each expires with its signer's certificate. */
     void renew() {
         for (Entry entry : entries.values()) {
             if (entry.signer().equals(Optional.of(cluster.identity().identity().id()))) {
@@ -170,7 +177,7 @@ final class MethodStatementClient {
         }
     }
 
-    /** The nodes that keep packages, the best first; those that do not answer last. */
+    /** Returns the nodes that store packages, best first and unreachable last. */
     List<ClusterClient.NodeHealth> nodes() {
         return cluster.healthOfAll(
                 cluster.context().nodes().stream().filter(n -> n.site() != Site.WITNESS).toList());

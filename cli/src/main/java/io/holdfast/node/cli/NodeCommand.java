@@ -49,7 +49,6 @@ final class NodeCommand {
         var _ = named(cluster.read(api -> api.status()), node);
     }
 
-    /** A row for each node. */
     static CliFormat.Table table(List<StatusView.Member> members) {
         CliFormat.Table nodes =
                 new CliFormat.Table(
@@ -147,7 +146,7 @@ final class NodeCommand {
         }
     }
 
-    /** Enrols a node anew. */
+    /** Re-enrols a node. */
     @Command(
             name = "enrol",
             description =

@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast operator list"})
 final class OperatorCommand {
-    /** Records an operator and the certificate's expiry. */
+    /** Saves an operator's resource, with the certificate's expiry and rights. */
     static Saved<ResourceView> record(
             ClusterClient cluster, UUID id, String name, X509Certificate certificate) {
         Resource resource =
@@ -63,7 +63,7 @@ final class OperatorCommand {
                 .findFirst();
     }
 
-    /** A misspelt scope would allow nothing, and say so only when it is needed. */
+    /** Warns about scopes that match no client, since a typo would otherwise go unnoticed until access is needed. */
     static void noteEmptyScopes(ClusterClient cluster, Rights rights, CommandOutput output) {
         for (Rights.Held held : rights.roles()) {
             Rights alone = new Rights(List.of(held));

@@ -42,7 +42,7 @@ final class OperatorKeyringFiles {
 
     private OperatorKeyringFiles() {}
 
-    /** Fetches the keyring if the leader has another one than the folder. A failure is only reported. */
+    /** Fetches the leader's keyring if it differs from the folder's. A failure only produces a notice. */
     static void follow(
             OperatorContext context, ClusterClient.NodeHealth leader, Consumer<String> notes) {
         HealthView health = leader.health();
@@ -88,7 +88,7 @@ final class OperatorKeyringFiles {
                 holder, Pem.readCertificates(root).getFirst(), RevocationLookup.NONE)) {
             throw new IOException("this cluster's CA has not signed the change");
         }
-        // The folder ca last: until it is written, this is repeated.
+        // Write the ca folder last, so that an interrupted update is retried.
         reviseRoot(folder.home(), next);
         reviseMbr(folder.home(), holder);
         folder.adopt(holder, epoch);
@@ -146,7 +146,7 @@ final class OperatorKeyringFiles {
         }
     }
 
-    /** Gives the folder's MBR the CA that the folder has now. */
+    /** Re-encrypts the keys in the folder's MBR for the folder's current CA. */
     static void rekeyMbr(OperatorContext context, KeyPair clusterKey) throws IOException {
         Path home = context.clusterDir();
         writeMbrKeys(
@@ -158,7 +158,10 @@ final class OperatorKeyringFiles {
                         new SecureRandom()));
     }
 
-    /** Puts a root CA under the keyring's current master secret. A failure is only reported: its disk may be read-only. */
+    /**
+     * Re-encrypts a root CA under the keyring's current master secret. A failure only produces a notice, since its disk may be
+     * read-only.
+     */
     static void resealRoot(
             Path folder,
             CertificateAuthority root,
@@ -179,7 +182,7 @@ final class OperatorKeyringFiles {
         }
     }
 
-    /** Puts a root CA that was not taken offline under the keyring, if this passphrase itself opens it. */
+    /** Re-encrypts under the keyring a root CA that was not taken offline and is still encrypted with this passphrase itself. */
     static void convertRoot(Path home, char[] passphrase, Keyring.Unlocked keyring)
             throws IOException {
         Path file = rootKey(home);
@@ -195,7 +198,7 @@ final class OperatorKeyringFiles {
                     file,
                     EncryptedKeyFile.of(root.credentials().key(), keyring, random).getBytes(UTF_8));
         } catch (WrongPassphrase e) {
-            // It keeps the passphrase of init, like one that is offline.
+            // The root CA keeps its original passphrase, as an offline one does.
         }
     }
 }

@@ -141,7 +141,7 @@ final class OwnerCommand {
         }
     }
 
-    /** Shows a client's thread, and adds to it. */
+    /** Shows the messages about a client, and optionally posts a reply. */
     @Command(
             name = "messages",
             description =
@@ -191,7 +191,7 @@ final class OwnerCommand {
         }
     }
 
-    /** Signs permits. */
+    /** Signs or revokes the permits that let owners restore across their clients. */
     @Command(
             name = "permit",
             description = {
@@ -282,7 +282,7 @@ final class OwnerCommand {
             return !owner.optional().getOrDefault(OwnerResource.PERMIT, "").isEmpty();
         }
 
-        /** A node may have kept the permit before, so that one is revoked where it names a client or a key that this one does not. */
+        /** Saves the permit. Revokes the previous one if it covered more clients or keys, since a node may have kept a copy. */
         private static Saved<ResourceView> write(
                 ClusterClient cluster,
                 ResourceView owner,

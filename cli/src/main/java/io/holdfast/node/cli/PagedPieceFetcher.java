@@ -12,16 +12,16 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches all data pieces, in pages of {@link PieceFilter#MOST}. */
+/** Fetches lists of backups page by page. */
 final class PagedPieceFetcher {
     private PagedPieceFetcher() {}
 
-    /** Of all clients, from any node. */
+    /** Returns the backups of all clients, from any node. */
     static Stream<PieceView> all(ClusterClient cluster) {
         return of(null, filter -> cluster.read(api -> known(api, filter, cluster::note)));
     }
 
-    /** One answer: the whole list, or else what is known of it, and a sentence for each catalog that is silent. */
+    /** Fetches one page. If some catalogs are unreachable, returns a partial page and reports each to {@code warnings}. */
     static List<PieceView> known(NodeApi api, PieceFilter filter, Consumer<String> silent) {
         try {
             return api.pieces(filter);
@@ -33,14 +33,14 @@ final class PagedPieceFetcher {
             try {
                 list = api.listPieces(filter);
             } catch (ApiException e) {
-                throw whole; // also where the node is too old for that question
+                throw whole; // also if the node is too old to support partial lists
             }
             list.silent().forEach(one -> silent.accept(one.message()));
             return list.pieces();
         }
     }
 
-    /** Newest first, each once. The next answer is asked for when the stream gets there. */
+    /** Streams backups newest first, without duplicates. Pages are fetched lazily. */
     static Stream<PieceView> of(
             @Nullable String client, Function<PieceFilter, List<PieceView>> ask) {
         return BackupPages.from(new PieceFilter(client, PieceFilter.MOST), ask);

@@ -33,7 +33,7 @@ final class PassphraseCommand {
     /** @param behind the nodes whose files the earlier passphrases may still open */
     private record Changed(String passphrase, List<String> passphrases, List<String> behind) {}
 
-    /** @param since absent, like {@code by}, while the cluster has only the passphrase of init */
+    /** @param since null, like {@code by}, while the cluster has only its initial passphrase */
     private record Named(String name, @Nullable Moment since, @Nullable String by) {}
 
     private record Listed(List<Named> passphrases, List<String> behind) {}
@@ -74,7 +74,7 @@ final class PassphraseCommand {
         }
     }
 
-    /** A command that makes one revision of the keyring. */
+    /** Base class of the commands that write one revision of the keyring. */
     abstract static class Change extends ApiCommand {
         @Option(
                 names = "--passphrase-file",
@@ -82,7 +82,7 @@ final class PassphraseCommand {
                 description = "First line: a current passphrase. Default: ask.")
         private @Nullable Path file;
 
-        /** The next revision, the passphrase that it concerns, and what happened to that, as a participle. */
+        /** The keyring's next revision, the affected passphrase's name, and a word for the output, such as "added". */
         record Edit(Keyring.Unlocked next, String name, String verb) {}
 
         abstract Edit edit(KeyringEditor editor) throws IOException;

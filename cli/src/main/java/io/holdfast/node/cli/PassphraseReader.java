@@ -24,15 +24,15 @@ final class PassphraseReader {
     private PassphraseReader() {}
 
     /**
-     * The first line of the file, or what is typed, with its {@link PassphraseSpellings}. The caller wipes it.
+     * Reads a passphrase from a file's first line or a prompt, with its {@link PassphraseSpellings}. The caller wipes it.
      *
-     * @param isNew whether it is to seal a new cluster
+     * @param isNew whether the passphrase is for a new cluster
      */
     static char[] read(@Nullable Path file, boolean isNew) throws IOException {
         return read(file, isNew, "Passphrase: ", "--passphrase-file");
     }
 
-    /** The same for a passphrase that is to be set in a running cluster. */
+    /** Reads a new passphrase for a running cluster. */
     static char[] readNew(@Nullable Path file) throws IOException {
         return read(file, true, "New passphrase: ", "--new-passphrase-file");
     }
@@ -64,7 +64,7 @@ final class PassphraseReader {
                 .toCharArray();
     }
 
-    /** What release 0.2 made of these words in each of Notepad's usual encodings, so that the words alone open such a cluster. */
+    /** Returns how release 0.2 decoded this text from each of Notepad's usual encodings, so that typing it opens such a cluster. */
     private static Stream<String> savedByNotepad(String words) {
         return Stream.of(
                         ("\uFEFF" + words).getBytes(StandardCharsets.UTF_8),
@@ -73,7 +73,7 @@ final class PassphraseReader {
                 .map(PassphraseReader::firstLineAsUtf8);
     }
 
-    /** How release 0.2 read a passphrase file. */
+    /** Decodes a passphrase file as release 0.2 did. */
     private static String firstLineAsUtf8(byte[] bytes) {
         return StandardCharsets.UTF_8
                 .decode(ByteBuffer.wrap(bytes))

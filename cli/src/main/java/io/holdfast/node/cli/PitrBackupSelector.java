@@ -18,8 +18,8 @@ final class PitrBackupSelector {
     private PitrBackupSelector() {}
 
     /**
-     * @param text as for {@link BackupSelection}; a piece that is named by its id is taken as it is
-     * @param until empty for the newest moment of shipped WAL
+     * @param text as for {@link BackupSelection}; a backup given by id is used as is
+     * @param until empty for the end of the shipped WAL
      */
     static BackupSelection find(
             ClusterClient cluster, String text, Optional<Instant> until, boolean dryRun)
@@ -83,7 +83,7 @@ final class PitrBackupSelector {
                 all.reversed().stream()
                         .filter(c -> c.piece().backupTime().micros() >= micros)
                         .toList();
-        // A dump that has failed is in no backup; one that has shrunk is just what is looked for.
+        // Skip failed dumps, but not shrunken ones: those may cover the very loss to be undone.
         Optional<BackupSelection> next =
                 running.or(() ->
                                 later.stream()

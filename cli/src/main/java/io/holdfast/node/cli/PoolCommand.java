@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Example: holdfast storage pool --wait 3600"})
 final class PoolCommand extends ApiCommand {
-    /** What a new device with storages takes from the device that one of them serves. */
+    /** The fields that a new pooled device inherits from a device that one of its storages already serves. */
     static final Set<String> INHERITED = Set.of("ip", "storage", "location");
 
     private static final int MOST_NAMED = 5;
@@ -52,9 +52,9 @@ final class PoolCommand extends ApiCommand {
      *
      * @param storage its address in identifiers, at its site
      * @param state {@code steady}, {@code moving} or {@code draining}
-     * @param version of the map by which chunks are sent
-     * @param openBackups while it is draining: the oldest ones, which may still send to a member that leaves
-     * @param absent the members that do not answer, and evicted ones that the device still names
+     * @param version the version of the map that routes chunks
+     * @param openBackups while draining: the oldest running backups, which may still send to a leaving member
+     * @param absent the unreachable members, and evicted ones that the device still lists
      */
     record Shown(
             String storage,
@@ -65,10 +65,10 @@ final class PoolCommand extends ApiCommand {
             List<Absent> absent) {}
 
     /**
-     * A member that is or was away.
+     * A member that is or was unreachable.
      *
      * @param rebuild {@code waiting}, {@code blocked}, {@code evicted} or {@code returned}
-     * @param advice what happens next, and what to type
+     * @param advice what happens next, and which command to run
      */
     record Absent(String node, Moment since, String rebuild, String advice) {}
 
@@ -76,13 +76,13 @@ final class PoolCommand extends ApiCommand {
     record OpenBackup(UUID job, String client, Moment started) {}
 
     /**
-     * One of its storages.
+     * A storage service in a pool.
      *
      * @param state {@code member}, {@code joining} or {@code leaving}
-     * @param partitions that it owns, of 1024
-     * @param bytes that it holds; -1 when it does not answer
+     * @param partitions how many of the 1024 partitions it owns
+     * @param bytes the bytes stored; -1 if it is unreachable
      * @param inGrid whether it is known to be in the pool's grid
-     * @param tasks that run on it now
+     * @param tasks its running tasks
      */
     record Member(
             String node,
@@ -171,7 +171,7 @@ final class PoolCommand extends ApiCommand {
                 .toList();
     }
 
-    /** Steady is not enough: the leader may not have taken up a wish yet. */
+    /** Whether all pools are steady and match the devices' configuration, on which the leader may not have acted yet. */
     private static boolean isSettled(List<PoolResource> pools, ClusterClient cluster) {
         if (!pools.stream().allMatch(pool -> pool.state().equals("steady"))) {
             return false;
@@ -305,7 +305,7 @@ final class PoolCommand extends ApiCommand {
                         + "\nTo end one: holdfast jobs ID --cancel";
     }
 
-    /** The fields of a new device, with those that it takes from the device which one of its storages serves already. */
+    /** Adds the {@link #INHERITED_FIELDS} that a new device's options omit. */
     static Map<String, String> completed(Map<String, String> given, ClusterClient cluster) {
         if (given.keySet().containsAll(INHERITED)) {
             return given;

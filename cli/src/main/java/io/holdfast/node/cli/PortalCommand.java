@@ -86,7 +86,7 @@ final class PortalCommand implements Callable<Integer> {
         return all(cluster).stream().map(PortalCommand::address).toList();
     }
 
-    /** Where data owners are sent: to the first portal by name. */
+    /** Returns the URL given to data owners: that of the first portal by name. */
     static String address(ClusterClient cluster) {
         return all(cluster).stream()
                 .findFirst()
@@ -201,7 +201,7 @@ final class PortalCommand implements Callable<Integer> {
                             info,
                             null,
                             Map.of());
-            // Listed before its key is anywhere: what is listed can be revoked.
+            // Register the portal before writing its key, so that it can always be revoked.
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(listed));
             Path file = home.resolve("portal.yml");
             own.save(home.resolve("identity"));

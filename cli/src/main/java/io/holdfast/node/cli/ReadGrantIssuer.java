@@ -16,11 +16,11 @@ final class ReadGrantIssuer {
     private ReadGrantIssuer() {}
 
     /**
-     * Makes the grant, in base64url.
+     * Issues a grant, encoded in base64url.
      *
-     * @param reader name or id of the client whose agents will read it
-     * @param passphraseFile absent: asked for
-     * @return null when the piece is the reader's own, and none is needed
+     * @param reader the name or id of the client whose agents will read the backup
+     * @param passphraseFile null to prompt
+     * @return null if the backup is the reader's own and needs no grant
      */
     static @Nullable String make(
             ClusterClient cluster,

@@ -112,7 +112,10 @@ final class ReadmitCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
-    /** Nobody of the site may hold the lost promise for a new epoch, unasked. */
+    /**
+     * Requires every other node of the site to answer or be declared lost, since one may hold this node's promise for a newer
+     * epoch.
+     */
     private void checkSite(NodeConfig config, List<ClusterClient.NodeHealth> seen) {
         Set<String> unknown = new TreeSet<>(lost);
         for (ClusterClient.NodeHealth one : seen) {

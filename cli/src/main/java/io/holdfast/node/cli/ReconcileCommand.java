@@ -37,7 +37,7 @@ final class ReconcileCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
-    /** Makes changes of the returned site here too. */
+    /** Applies the returned site's changes at this site. */
     @Command(
             name = "apply",
             description = {
@@ -87,7 +87,8 @@ final class ReconcileCommand extends ApiCommand {
                 return ExitCode.DONE;
             }
             List<ReconcileView.Setting> settings = done.stream().map(Saved::result).toList();
-            // The newest is in the log behind all others: whoever has it has them.
+            // The last write follows the others in the log, so its protection level covers them
+            // all.
             output.saved(
                     done.getLast().with(settings),
                     "Applied:\n" + FailoverPrinter.settings(settings));
@@ -141,7 +142,7 @@ final class ReconcileCommand extends ApiCommand {
             }
             output.note(FailoverPrinter.show(before));
             if (!dropsRevocations) {
-                before.requireRevocationsApplied(); // as the leader will, but before the question
+                before.requireRevocationsApplied(); // fail before prompting; the leader checks too
             }
             confirmation.require(
                     cluster.context().name(),

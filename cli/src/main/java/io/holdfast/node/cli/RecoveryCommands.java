@@ -36,16 +36,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The commands that need no running cluster and no operator's context, but a node's own files, or the MBR. */
+/** The commands that work on a node's own files or the MBR, without a running cluster or an operator's context. */
 final class RecoveryCommands {
     private RecoveryCommands() {}
 
-    /** The value of {@code --host} in its canonical form, if it can mean this machine. */
+    /** Returns {@code --host} in canonical form, after checking that it can refer to this machine. */
     private static String ownHost(String given) {
         InitCommand.requireHosts("--host", List.of(given), "");
         Endpoint named = Endpoint.ofHost(given);
         InetSocketAddress at = new InetSocketAddress(named.host(), 0);
-        // A name may resolve to the outside of a NAT.
+        // A name may resolve to the external address of a NAT.
         if (at.isUnresolved()
                 || at.getAddress().isAnyLocalAddress()
                 || !MbrNodeBootstrap.canBind(BindAddressChooser.host(named.host()))) {
@@ -57,7 +57,7 @@ final class RecoveryCommands {
         return named.host();
     }
 
-    /** What all of them do around their work. */
+    /** Base class that loads the {@link RecoveryRunner} and prints its report. */
     abstract static class Offline implements Callable<Integer> {
         @Spec CommandSpec spec = CommandSpec.create();
 
@@ -89,7 +89,7 @@ final class RecoveryCommands {
         }
     }
 
-    /** The MBR and what opens it. */
+    /** The options that locate and unlock the MBR. */
     static final class MbrOptions {
         @Option(
                 names = "--mbr",
@@ -104,7 +104,7 @@ final class RecoveryCommands {
                 description = "First line: the passphrase. Default: ask.")
         private @Nullable Path passphraseFile;
 
-        /** @param store that the command will read; one of format 1 is refused first */
+        /** @param store the store that the command will read; rejected up front if it has format 1 */
         UnlockedMbr open(@Nullable Path store) throws IOException {
             if (store != null) {
                 LegacyStoreDetector.refuse(store);
@@ -155,7 +155,7 @@ final class RecoveryCommands {
         }
     }
 
-    /** Makes a bare machine a node that was lost. */
+    /** Rebuilds a lost node on this machine. */
     @Command(
             name = "recover",
             description = {
@@ -252,7 +252,7 @@ final class RecoveryCommands {
         }
     }
 
-    /** Gives a node another host. */
+    /** Changes a node's address or host name. */
     @Command(
             name = "move",
             description = {

@@ -24,18 +24,18 @@ public final class RecoveryReport {
         this.progress = progress;
     }
 
-    /** What is being done now; not kept. */
+    /** Shows the current activity, which does not become part of the report. */
     public void progress(String line) {
         progress.accept(line);
     }
 
-    /** A sentence of the result, and the same as fields of its JSON. */
+    /** Adds a result, as a line for text output and as fields for JSON output. */
     public void say(String line, Map<String, ?> fields) {
         lines.add(line);
         facts.putAll(new TreeMap<>(fields));
     }
 
-    /** Something that is not whole. All are counted, the first hundred named, in a line each: a client's words may be in it. */
+    /** Adds a problem. All are counted, and the first hundred are listed, sanitized because they may contain text from a client. */
     public void problem(String what) {
         if (problemCount++ < MAX_NAMED) {
             problems.add(LogSanitizer.of(what, MAX_CHARS));
@@ -47,7 +47,6 @@ public final class RecoveryReport {
         return problemCount == 0;
     }
 
-    /** What the person does next. */
     public void next(String step) {
         next.add(step);
     }

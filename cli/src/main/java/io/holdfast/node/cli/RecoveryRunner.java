@@ -21,16 +21,16 @@ import java.util.function.Function;
  */
 public interface RecoveryRunner {
     /**
-     * What {@code holdfast recover} is asked for.
+     * The arguments of {@code holdfast recover}.
      *
-     * @param folder below which the folders of the node and of the operator are made
-     * @param store that has survived; empty: one is looked for where the node keeps its own
-     * @param node which one this machine is; empty: the one whose address it has
-     * @param operator name of the operator who is made
-     * @param reason why, for the audit; maybe empty
-     * @param lost other nodes of the site whose disks are lost, too
-     * @param above an epoch that somebody is known to have accepted
-     * @param host that the node moves to; empty: it keeps its own
+     * @param folder where the node's and the operator's folders are created
+     * @param store a surviving store; empty to use the node's default location
+     * @param node the node to recover; empty for the one with this machine's address
+     * @param operator the name of the operator to create
+     * @param reason for the audit log; may be empty
+     * @param lostNodes other nodes of the site that have lost their disks too
+     * @param aboveEpoch an epoch known to have been accepted, which the new one must exceed
+     * @param host the node's new host; empty to keep the old one
      */
     record Request(
             Path folder,
@@ -57,23 +57,23 @@ public interface RecoveryRunner {
     /**
      * Dry-runs a recovery in a sandbox, changing nothing else.
      *
-     * @param store to recover from; empty: from the nodes that run
-     * @param samples how many backups of that store are read to their last byte
+     * @param store the store to recover from; empty to use the running nodes
+     * @param samples how many of that store's backups to read in full
      */
     void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
             throws IOException, InterruptedException;
 
     /**
-     * The sealed keys of the dedup domains in a store's copy of the cluster state; none without such a copy.
+     * Returns the encrypted domain keys in a store's copy of the cluster state; empty if it has no copy.
      *
-     * @param unread told of each copy that cannot be read, in a sentence
+     * @param warnings receives a message for each unreadable copy
      */
     default List<DomainKeyResource> domainKeys(
             UnlockedMbr mbr, Path store, Consumer<String> unread) {
         return List.of();
     }
 
-    /** What the newest cluster state in these stores knows of a backup; empty if none can be read. */
+    /** Returns a lookup of backup facts in the newest cluster state in these stores; empty if none is readable. */
     default Optional<Function<CatalogRecord, StoredFacts>> backupFacts(
             UnlockedMbr mbr, List<Path> stores, Consumer<String> unread) {
         return Optional.empty();
@@ -83,14 +83,14 @@ public interface RecoveryRunner {
     record StoredFacts(String clientName, BackupFacts facts) {}
 
     /**
-     * Gives the catalog of a stopped node the rows that it lacks of a store's backups.
+     * Adds the missing rows for a store's backups to a stopped node's catalog.
      *
-     * @param anew whether an embedded database is set aside first
+     * @param recreate whether to set the embedded database aside first
      */
     void rebuildCatalog(NodeConfig node, Path store, boolean anew, RecoveryReport findings)
             throws IOException;
 
-    /** Moves the catalog of a stopped node into a MariaDB database; with none, into the embedded one. */
+    /** Moves a stopped node's catalog to MariaDB or, if {@code to} is empty, to the embedded database. */
     void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport findings)
             throws IOException, ConfigException;
 }

@@ -141,7 +141,7 @@ final class RehearseCommand extends ApiCommand {
         }
     }
 
-    /** Makes a schedule. */
+    /** Schedules rehearsals. */
     @Command(
             name = "schedule",
             description = "Run rehearsals on a schedule.",

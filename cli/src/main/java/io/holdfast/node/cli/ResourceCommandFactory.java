@@ -36,44 +36,44 @@ import picocli.CommandLine.Parameters;
 final class ResourceCommandFactory {
     private ResourceCommandFactory() {}
 
-    /** Groups of clients. */
+    /** The parent of the {@code group} commands. */
     @Command(
             name = "group",
             subcommands = {GroupRestoreCommand.class, GroupRestoresCommand.class},
             footer = {"", "Example: holdfast group list"})
     static final class Groups {}
 
-    /** Schedules. */
+    /** The parent of the {@code schedule} commands. */
     @Command(
             name = "schedule",
             footer = {"", "Example: holdfast schedule list"})
     static final class Schedules {}
 
-    /** Policies. */
+    /** The parent of the {@code policy} commands. */
     @Command(
             name = "policy",
             footer = {"", "Example: holdfast policy list"})
     static final class Policies {}
 
-    /** Contacts. */
+    /** The parent of the {@code contact} commands. */
     @Command(
             name = "contact",
             footer = {"", "Example: holdfast contact list"})
     static final class Contacts {}
 
-    /** The link between the sites. */
+    /** The parent of the commands for the WAN link between the sites. */
     @Command(
             name = "link",
             footer = {"", "Example: holdfast link show dr"})
     static final class Links {}
 
-    /** Devices. */
+    /** The parent of the {@code device} commands. */
     @Command(
             name = "device",
             footer = {"", "Example: holdfast device list"})
     static final class Devices {}
 
-    /** Catalogs. */
+    /** The parent of the {@code catalog} commands. */
     @Command(
             name = "catalog",
             subcommands = {
@@ -95,7 +95,7 @@ final class ResourceCommandFactory {
         VERBS.put("remove", Remove::new);
     }
 
-    /** Gives the commands of all types what they lack. */
+    /** Adds the generic subcommands that each resource type does not define itself. */
     static void addTo(CommandLine holdfast) {
         for (EditableResourceType kind : EditableResourceType.values()) {
             CommandLine group = holdfast.getSubcommands().get(kind.type().word());
@@ -110,7 +110,7 @@ final class ResourceCommandFactory {
                 group.getCommandSpec().usageMessage().description(kind.description());
             }
             if (group.getCommandSpec().userObject() == null) {
-                continue; // an outline: none of the verbs is asked for
+                continue; // a stub: none of these subcommands is being run
             }
             VERBS.forEach((name, verb) -> {
                 if (!group.getSubcommands().containsKey(name)) {
@@ -128,7 +128,7 @@ final class ResourceCommandFactory {
         return resource.name().equals(nameOrId) || resource.id().toString().equals(nameOrId);
     }
 
-    /** One of them. */
+    /** Base class of the generated subcommands. */
     private abstract static class Verb extends ApiCommand {
         final EditableResourceType kind;
         final AlertCommand.Secret secret = new AlertCommand.Secret();
@@ -138,7 +138,7 @@ final class ResourceCommandFactory {
             this.kind = kind;
         }
 
-        /** The command, with the options of its type. */
+        /** Builds the picocli command, with the options of its resource type. */
         final CommandLine line() {
             CommandLine line = new CommandLine(this);
             describe(line.getCommandSpec());
@@ -185,7 +185,7 @@ final class ResourceCommandFactory {
             return given;
         }
 
-        /** {@code a group}, {@code an alert}. */
+        /** Returns {@code a group}, {@code an alert}, and so on. */
         final String one() {
             return (kind == EditableResourceType.ALERT || kind == EditableResourceType.OWNER
                             ? "an "
@@ -216,7 +216,7 @@ final class ResourceCommandFactory {
                                                     + (all.size() > 12 ? ", ..." : ".")));
         }
 
-        /** Writes a change after it has said what it costs. */
+        /** Shows a change's impact, asks for confirmation if needed, and saves it. */
         final int write(
                 ClusterClient cluster,
                 CommandOutput output,
@@ -248,7 +248,7 @@ final class ResourceCommandFactory {
         }
     }
 
-    /** Makes one. */
+    /** Adds a resource. */
     @Command(name = "add")
     private static final class Add extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Unique among its type.")
@@ -291,7 +291,7 @@ final class ResourceCommandFactory {
         }
     }
 
-    /** Changes one. */
+    /** Changes a resource. */
     @Command(name = "set")
     private static final class Set extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
@@ -394,7 +394,7 @@ final class ResourceCommandFactory {
         }
     }
 
-    /** Lists them. */
+    /** Lists the resources of one type. */
     @Command(name = "list")
     private static final class Listing extends Verb {
         Listing(EditableResourceType kind) {
@@ -431,7 +431,7 @@ final class ResourceCommandFactory {
         }
     }
 
-    /** Shows one, and who needs it. */
+    /** Shows a resource and the resources that refer to it. */
     @Command(name = "show")
     private static final class Show extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
@@ -447,11 +447,11 @@ final class ResourceCommandFactory {
         }
 
         /**
-         * What is shown.
+         * The JSON output.
          *
-         * @param namedBy as {@code client db1}
-         * @param backups of a client: how they stand
-         * @param recoverability of a client: what it can be restored to, in words
+         * @param namedBy the referring resources, such as {@code client db1}
+         * @param backups for a client, its backup status
+         * @param recoverability for a client, a description of what it can be restored to
          */
         private record Shown(
                 ResourceView resource,
@@ -551,7 +551,7 @@ final class ResourceCommandFactory {
         }
     }
 
-    /** Takes one away. */
+    /** Removes a resource. */
     @Command(name = "remove")
     private static final class Remove extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")

@@ -18,7 +18,7 @@ import picocli.CommandLine.ParseResult;
 final class ResourceFieldOptions {
     private ResourceFieldOptions() {}
 
-    /** Takes the next word for the option's only where it is one: it may also be a name. */
+    /** Consumes the next argument only if it is a boolean, since it may instead be the resource's name. */
     private static final class BooleanArgument implements IParameterPreprocessor {
         @Override
         public boolean preprocess(
@@ -30,7 +30,7 @@ final class ResourceFieldOptions {
             return false;
         }
 
-        /** Until the command has its name, a word such as {@code x} or {@code no} is that name. */
+        /** Until the NAME parameter has been read, a word such as {@code x} or {@code no} is taken as that name. */
         private static boolean isValue(String word, CommandSpec command) {
             boolean named =
                     command.positionalParameters().stream()
@@ -41,10 +41,10 @@ final class ResourceFieldOptions {
     }
 
     /**
-     * Gives a command an option for each field.
+     * Adds an option for each field to a command.
      *
-     * @param isNew whether it makes the resource: then what a resource must have is required
-     * @param left keys of fields that the command does without, or has a default for
+     * @param isNew whether the command creates the resource, so that its mandatory fields are required
+     * @param optionalKeys mandatory fields that the command can do without or has a default for
      */
     static void add(
             CommandSpec command, EditableResourceType kind, boolean isNew, Set<String> left) {
@@ -63,7 +63,7 @@ final class ResourceFieldOptions {
         }
     }
 
-    /** What was given of the fields; an empty value takes one away. */
+    /** Returns the fields given on the command line, by key. An empty value clears a field. */
     static Map<String, String> given(CommandSpec command, EditableResourceType kind) {
         ParseResult parsed = command.commandLine().getParseResult();
         Map<String, String> given = new LinkedHashMap<>();

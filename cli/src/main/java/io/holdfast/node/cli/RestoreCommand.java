@@ -26,7 +26,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Restores a data piece. */
+/** Restores a backup. */
 @Command(
         name = "restore",
         description =
@@ -134,7 +134,7 @@ final class RestoreCommand extends ApiCommand {
                     "For a backup of another client. First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    /** Takes the next word for the option's only where it is one: it may also be the piece. */
+    /** Consumes the next argument only if it is an overwrite mode, since it may instead be the backup. */
     static final class OverwriteArgument implements IParameterPreprocessor {
         @Override
         public boolean preprocess(
@@ -211,7 +211,10 @@ final class RestoreCommand extends ApiCommand {
         return JobCommandSupport.exitCode(job);
     }
 
-    /** A target that was pasted from an earlier refusal has that attempt's moment, which the agent would take. */
+    /**
+     * Rejects a target whose {@code until} parameter differs from {@code --until}, as when pasted from an earlier error. The
+     * agent would use the target's.
+     */
     private void requireOneMoment(@Nullable Instant moment) {
         if (until == null || target == null || !Source.isNamed(target)) {
             return;
@@ -238,7 +241,7 @@ final class RestoreCommand extends ApiCommand {
                 : BackupSelection.find(cluster, what, at);
     }
 
-    /** A folder, or a named source with the moment to which its logs are played. */
+    /** Returns the target: a folder, or a named source with the time up to which its logs are replayed. */
     private String target(BackupSelection choice, @Nullable Instant moment) {
         String into =
                 Optional.ofNullable(target)
@@ -270,7 +273,7 @@ final class RestoreCommand extends ApiCommand {
         return new Source(named.method(), named.what(), params).toString();
     }
 
-    /** Names the client's newest backup when only a lost site is known to have that. */
+    /** Warns if the client has a newer backup that only a lost site is known to have. */
     private static void noteStranded(
             ClusterClient cluster, PieceView chosen, CommandOutput output) {
         cluster.poll(api -> api.lossLedger()).entries().stream()

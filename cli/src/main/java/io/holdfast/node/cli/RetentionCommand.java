@@ -32,7 +32,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast retention show --pieces"})
 final class RetentionCommand {
-    /** What a policy keeps, in one line. */
     static String kept(PolicyResource policy) {
         return policy.retention()
                 + policy.retentionDr()
@@ -43,7 +42,7 @@ final class RetentionCommand {
                         .orElse("");
     }
 
-    /** Shows policies and verdicts. */
+    /** Shows the policies, and whether each backup is kept or expires. */
     @Command(
             name = "show",
             description = "Show the retention of every policy, and why backups stay or expire.",
@@ -108,7 +107,7 @@ final class RetentionCommand {
             return ExitCode.DONE;
         }
 
-        /** One word where both sites do the same. */
+        /** Returns the verdict, per site if the sites differ. */
         private static String verdict(RetentionView.Piece piece) {
             return piece.sites().stream().map(RetentionView.AtSite::verdict).distinct().count() <= 1
                     ? piece.verdict()
@@ -193,7 +192,7 @@ final class RetentionCommand {
                                             "There is no policy '" + policy + "'.",
                                             "See: holdfast retention show."));
             ResourceView changed = changed(old.with(PolicyResource.RETENTION, wanted.toString()));
-            // Refused here already, before anybody is asked for a yes.
+            // Parsing rejects an invalid policy before the user is asked to confirm.
             String kept = kept(PolicyResource.of(changed.toResource()));
             String costs =
                     ChangeImpactPrinter.of(

@@ -18,16 +18,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Shared code of the three commands that revoke. */
+/** Shared code of the commands that revoke certificates. */
 final class RevokeSupport {
     private RevokeSupport() {}
 
     /**
-     * Asks, signs and revokes.
+     * Asks for confirmation, revokes the subjects' certificates, and prints the result.
      *
-     * @param subjects whose certificates
-     * @param what the same for people, beginning a sentence
-     * @param next how it is enrolled anew
+     * @param displayName the subjects as the user knows them, capitalized
+     * @param enrolCommand the command that enrols them again
      */
     static int revoke(
             ClusterClient cluster,
@@ -47,7 +46,7 @@ final class RevokeSupport {
         return ExitCode.DONE;
     }
 
-    /** Signs and revokes. */
+    /** Signs a revocation of the subjects' certificates, and submits it. */
     static Saved<ResourceView> revoke(ClusterClient cluster, List<String> subjects, String reason) {
         String signed =
                 Revocation.sign(cluster.identity(), subjects, InstantSource.system()).text();
@@ -57,8 +56,8 @@ final class RevokeSupport {
     }
 
     /**
-     * What the cluster state says is revoked. Waits out the second in which a revocation was signed, because a replacement
-     * certificate is valid only from the next one.
+     * Returns the revocations in the cluster state. If one was signed in the current second, waits for the next, since only
+     * then is a replacement certificate valid.
      */
     static RevocationLookup known(ClusterClient cluster) {
         Map<String, Instant> until = new HashMap<>();
@@ -71,7 +70,7 @@ final class RevokeSupport {
                 one.subjects()
                         .forEach(s -> until.merge(s, one.until(), (a, b) -> a.isAfter(b) ? a : b));
             } catch (CertificateException e) {
-                // Nobody obeys it, either.
+                // Nodes and agents ignore an invalid revocation too.
             }
         }
         Instant now = InstantSource.system().instant();

@@ -5,11 +5,11 @@ import io.holdfast.node.config.NodeConfig;
 /** The implementation of {@code holdfast server}. Found by {@link java.util.ServiceLoader}. */
 public interface ServerRunner {
     /**
-     * Runs a node until it is told to end.
+     * Runs a node until it is stopped.
      *
-     * @param config complete and valid
-     * @return exit code of the process
-     * @throws Exception when it could not start: the message says what, to which thing, what next
+     * @param config a complete and valid configuration
+     * @return the exit code of the process
+     * @throws Exception if the node cannot start; the message is meant for the operator
      */
     int run(NodeConfig config) throws Exception;
 }

@@ -15,13 +15,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The differences between a reference device's settings and those that a group was given last. An attacker may control them, so
+ * The differences between a reference device's settings and those that a group last received. An attacker may control them, so
  * nothing is omitted and no name or value can inject a line. Pure.
  *
- * @param before empty where nothing is known of that
+ * @param before the previous settings; empty if unknown
  */
 record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
-    /** Whether devices would get anything else. The tag counts: it says which of them do. */
+    /** Whether the settings or the tag differ. The tag matters because it selects the receiving devices. */
     boolean any() {
         return before.filter(old ->
                         old.getTag().equals(now.getTag())
@@ -29,7 +29,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
                 .isEmpty();
     }
 
-    /** @param withLines whether values are shown, which may be secrets */
+    /** @param withLines whether to show the values, which may be secrets */
     String text(boolean withLines) {
         if (!any()) {
             return "unchanged since the last group restore.";
@@ -64,7 +64,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
         return String.join("\n", text);
     }
 
-    /** An honest device has each name once. */
+    /** Maps to lists because a compromised device may repeat a name. */
     private static Map<String, List<Setting>> byName(SettingsDocument document) {
         return document.getSettingsList().stream().collect(Collectors.groupingBy(Setting::getName));
     }
@@ -101,7 +101,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
         return lines;
     }
 
-    /** Tells all from the first line that differs to the last. */
+    /** Appends all lines from the first difference to the last. */
     private static void differ(List<String> was, List<String> is, List<String> text) {
         int most = Math.min(was.size(), is.size());
         int head = 0;

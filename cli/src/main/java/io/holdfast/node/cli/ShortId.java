@@ -12,12 +12,11 @@ import picocli.CommandLine;
 
 /** An id as a user types it: complete, or a unique prefix of at least four characters. */
 record ShortId(String text) {
-    /** So many of the newest jobs are searched for a beginning. */
+    /** How many of the newest jobs are searched for a prefix. */
     private static final int MOST = 20_000;
 
     private static final String PATTERN = "00000000-0000-0000-0000-000000000000";
 
-    /** Reads a word of the command line. */
     static ShortId parse(String word) {
         String text = Letters.lower(word);
         if (text.length() < 4 || !PATTERN.startsWith(text.replaceAll("[0-9a-f]", "0"))) {
@@ -40,18 +39,17 @@ record ShortId(String text) {
         return among("job", "holdfast jobs", () -> jobs(cluster));
     }
 
-    /** The ids of the newest jobs. */
     static Stream<UUID> jobs(ClusterClient cluster) {
         return cluster.read(api -> api.jobs(new Requests.JobFilter(null, null, MOST))).stream()
                 .map(JobView::id);
     }
 
     /**
-     * The one id that is meant.
+     * Resolves the prefix to a unique id.
      *
-     * @param listing the command that shows them
-     * @param known not asked when all of the id was typed
-     * @throws CliException when none begins so, or several do
+     * @param listCommand the command that lists the ids, for the error message
+     * @param candidates not evaluated if the id is complete
+     * @throws CliException if no id or several match
      */
     UUID among(String what, String listing, Supplier<Stream<UUID>> known) {
         if (text.length() == PATTERN.length()) {

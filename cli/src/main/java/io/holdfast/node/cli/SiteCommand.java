@@ -86,7 +86,11 @@ final class SiteCommand {
 
         private record Added(@JsonUnwrapped SitesView sites, List<JoinShellSnippet> join) {}
 
-        /** Joins here in the node's place. @return its {@code node.yml} */
+        /**
+         * Joins on the node's behalf, writing its folder on this machine.
+         *
+         * @return the node's {@code node.yml}
+         */
         static Path write(Path dir, String node, JoinShellSnippet line, CommandOutput output)
                 throws IOException, ConfigException {
             Path home = ClusterFolderLayout.node(dir, node);
@@ -184,7 +188,7 @@ final class SiteCommand {
                             .map(StatusView.Member::node)
                             .toList();
             Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(removed.word(), List.of()));
-            // By the names that they had: after an interruption the MBR lists them no more.
+            // Derive the node ids too, since after an interrupted run the MBR no longer lists them.
             int count = removed == Site.WITNESS ? 1 : saved.result().nodes(Site.LOCAL).size();
             List<String> nodes =
                     Stream.concat(

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {SsoCommand.Change.class, SsoCommand.Show.class, SsoCommand.Remove.class},
         footer = {"", "Example: holdfast sso show"})
 final class SsoCommand {
-    /** The option that says for whom. */
+    /** The option that selects the portals instead of the console. */
     static final class AudienceOption {
         @Option(
                 names = "--portal",
@@ -68,7 +68,7 @@ final class SsoCommand {
                 + "Add a user: holdfast user add NAME --role ROLE --sso WHO\n";
     }
 
-    /** Names the provider. */
+    /** Configures the provider. */
     @Command(
             name = "set",
             description =
@@ -184,7 +184,7 @@ final class SsoCommand {
         }
     }
 
-    /** Forgets the provider. */
+    /** Removes the provider. */
     @Command(
             name = "remove",
             description = "Turn single sign-on off. Its users stay, and cannot sign in again.",

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
-/** Shows the cluster. */
+/** Shows the cluster's health. */
 @Command(
         name = "status",
         description = {
@@ -25,10 +25,10 @@ import picocli.CommandLine.Command;
         },
         footer = {"", "Example: holdfast status"})
 final class StatusCommand extends ApiCommand {
-    /** Of one kind, whose every line says much the same. */
+    /** Limited because problems of one kind are repetitive. */
     private static final int MOST = 10;
 
-    /** More are counted, and not listed: what matters would scroll away. */
+    /** Above this number, clients are only counted, so that the problems do not scroll away. */
     private static final int MOST_CLIENTS = 50;
 
     @Override
@@ -38,7 +38,7 @@ final class StatusCommand extends ApiCommand {
         return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS;
     }
 
-    /** {@code Ack policy availability; UNPROTECTED: RPO at risk since ..., 12 changes, 3.4 MB}. */
+    /** Returns a line like {@code Ack policy availability; UNPROTECTED: RPO at risk since ...}. */
     static String acknowledgements(StatusView s) {
         return "Ack policy "
                 + s.ackPolicy()
@@ -50,7 +50,7 @@ final class StatusCommand extends ApiCommand {
                 + "\n";
     }
 
-    /** {@code Link to dr, limited to 2.0 MB/s in office hours: 12.3 GB to send; caught up at about ...}. */
+    /** Returns a line like {@code Link to dr, limited to 2.0 MB/s in office hours: caught up}. */
     static String link(LinkView link) {
         String limit =
                 link.limit() == null
@@ -74,11 +74,11 @@ final class StatusCommand extends ApiCommand {
         return "Link to " + link.to() + limit + ": " + state + "\n";
     }
 
-    /** A line for each thing; of a kind that has many, the first ones. */
+    /** Returns one line per problem, up to {@link #MAX_PROBLEMS_PER_KIND} of each kind. */
     private static String needs(StatusView s) {
         if (s.needs().isEmpty()) {
-            // For ten seconds a silent site is taken for a hiccup of the line, and needs nobody
-            // yet.
+            // For ten seconds, an unreachable site counts as a brief link failure and is not
+            // reported as a problem.
             boolean heard =
                     s.members().stream()
                             .anyMatch(m -> m.reachable() && m.site().equals(s.activeSite()));
@@ -89,7 +89,7 @@ final class StatusCommand extends ApiCommand {
                             + ", which is active, did not answer just now: try again in ten seconds.\n";
         }
         StringBuilder text = new StringBuilder();
-        // A backup that failed because its agent is down says so already.
+        // Do not report an unreachable agent again if a failed backup already does.
         Set<String> down =
                 s.needs().stream()
                         .filter(n -> EndReason.AGENT_UNREACHABLE.word().equals(n.reason()))
@@ -236,7 +236,7 @@ final class StatusCommand extends ApiCommand {
         return text.toString();
     }
 
-    /** {@code 10,000 clients: 9,990 ACTIVE, 10 RETIRED}. */
+    /** Returns a line like {@code 10,000 clients: 9,990 ACTIVE, 10 RETIRED}. */
     private static String counted(List<StatusView.ClientState> clients) {
         Map<String, Long> states = new TreeMap<>();
         clients.forEach(client -> states.merge(client.state(), 1L, Long::sum));
@@ -261,7 +261,10 @@ final class StatusCommand extends ApiCommand {
                 .anyMatch(need -> isDamageOf(nodes, need.what()));
     }
 
-    /** A finding about a site's store may be about one member of its pool, or say only that one is away. */
+    /**
+     * Whether a finding about a site's store means damage on these nodes. It may concern another pool member, or mere
+     * unreachability.
+     */
     static boolean isDamageOf(Set<String> nodes, String finding) {
         return PoolFinding.parse(finding)
                 .map(member -> nodes.contains(member.node()) && !member.silent())

@@ -55,7 +55,7 @@ final class StorageCommand {
         }
     }
 
-    /** What {@code server --new-store} does, for a node whose command line is its supervisor's. */
+    /** Like {@code server --new-store}, for a node whose command line is fixed by a service manager. */
     @Command(
             name = "give-up",
             description =
@@ -90,7 +90,7 @@ final class StorageCommand {
             NodeConfig config = NodeConfig.load(file);
             NodeStoreBinding own = new NodeStoreBinding(config);
             own.giveUp(store);
-            // After a wrong id it still misses its store, and this names the right one.
+            // If the id was wrong, this fails and reports the right one.
             own.requirePresent();
             new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(
@@ -104,7 +104,7 @@ final class StorageCommand {
         }
     }
 
-    /** Uses the other site's store. */
+    /** Switches a storage to the other site's store. */
     @Command(
             name = "failover",
             description = "Use the other site's store in place of one that is lost.",
@@ -137,7 +137,7 @@ final class StorageCommand {
         }
     }
 
-    /** Brings a storage home. */
+    /** Switches a storage back to its own store. */
     @Command(
             name = "failback",
             description = "Switch back to a storage's own store once it has all data.",

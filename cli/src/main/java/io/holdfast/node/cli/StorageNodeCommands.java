@@ -24,7 +24,7 @@ final class StorageNodeCommands {
 
     private record Changed(String node, String site, List<JoinShellSnippet> join) {}
 
-    /** Adds one. */
+    /** Adds a storage node. */
     @Command(
             name = "add",
             description = {
@@ -99,7 +99,7 @@ final class StorageNodeCommands {
         }
     }
 
-    /** Removes one. */
+    /** Removes a storage node. */
     @Command(
             name = "remove",
             description = {

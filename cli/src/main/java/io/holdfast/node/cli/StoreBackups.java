@@ -45,9 +45,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The backups in bare stores. Their marks and present names are in the stores' copy of the cluster state, which takes the passphrase. */
+/**
+ * The backups in bare stores. Marks and current client names come from the stores' copy of the cluster state, which needs the
+ * passphrase.
+ */
 final class StoreBackups implements BackupSource {
-    /** A cautious estimate of the heap for a cluster state, which short commands may not have. */
+    /** A conservative estimate of the heap needed per byte of stored cluster state. Commands run with a small heap. */
     private static final int HEAP_PER_RECORD_BYTE = 20;
 
     private static final String SEE_BACKUPS = "See: holdfast backups --store DIR";
@@ -62,7 +65,7 @@ final class StoreBackups implements BackupSource {
     private Function<CatalogRecord, RecoveryRunner.StoredFacts> known =
             header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header));
 
-    /** @param mbr for a store that has no keys of its own */
+    /** @param mbr needed only for a store that has no keys of its own */
     StoreBackups(List<String> named, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
             throws IOException, InterruptedException {
         this.mbr = mbr;
@@ -85,7 +88,7 @@ final class StoreBackups implements BackupSource {
         damage.forEach(line -> output.note("Damage: " + line));
     }
 
-    /** The folder that is named; or the store in it, when it is a node's folder or its data folder. */
+    /** Returns the store at a path, which may also be a node's folder or its data folder. */
     static Path folder(String named) throws IOException {
         Path folder = Path.of(named);
         UnreadableFileExplainer.requireReadable(folder);
@@ -99,7 +102,7 @@ final class StoreBackups implements BackupSource {
                                 "Name the folder that has the file STORE and the folder packs; on a node, it is nodes/ID/data/store."));
     }
 
-    /** The indexes of a bucket in a temporary folder; the frames are read from the bucket. */
+    /** Downloads a bucket's indexes to a temporary folder. Frames are still read from the bucket. */
     private Path fetch(BucketSettings settings) throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory("holdfast-store-");
         temporary.add(folder);
@@ -150,7 +153,7 @@ final class StoreBackups implements BackupSource {
             return runner.get().backupFacts(unlocked, readable, output::note);
         } catch (IOException | WrongPassphrase | RuntimeException e) {
             return Optional
-                    .empty(); // the backups must open whatever has become of the cluster state
+                    .empty(); // backups must stay readable even if the cluster state is not
         }
     }
 

@@ -68,7 +68,7 @@ final class SwitchoverCommand extends ApiCommand {
         UUID operation = JobCommandSupport.newId();
         int drainSeconds = Math.toIntExact(drain.toSeconds());
         int barrierSeconds = Math.toIntExact(barrier.toSeconds());
-        // Says what is wrong before anybody is asked to confirm it.
+        // Validate the arguments before asking for confirmation.
         var _ =
                 new Requests.Switchover(
                         site.word(), "", "", operation, drainSeconds, barrierSeconds);

@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 
 /** An interactive terminal for prompting the user. */
 interface Terminal {
-    /** What is typed after the prompt; null at the end of input. */
+    /** Prompts for a line; returns null at the end of input. */
     @Nullable String readLine(String prompt);
 
-    /** The same, not shown; the caller wipes it. */
+    /** Like {@link #readLine}, without echo. The caller wipes the result. */
     char @Nullable [] readPassword(String prompt);
 
-    /** The terminal of this process, when a person can be asked at it; never a server's. */
-    @SuppressWarnings("SystemConsoleNull") // JDK 25 answers null again when there is no terminal.
+    /** Returns this process's terminal, if it is interactive. A command that runs inside a server gets a substitute instead. */
+    @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null if there is no terminal.
     static Optional<Terminal> find() {
         if (InServerCommandRunner.isCurrent()) {
             return Optional.of(InServerCommandRunner.terminal());
@@ -24,7 +24,7 @@ interface Terminal {
                 : Optional.empty();
     }
 
-    /** That of this process. */
+    /** The terminal of this process. */
     record OfProcess(Console console) implements Terminal {
         @Override
         public @Nullable String readLine(String prompt) {

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The time options of commands. {@link TimeParser} reads a span; each option takes the end of it that fits its purpose. */
+/** Parses the time options of commands. {@link TimeParser} yields a span, and each option uses its start or its end. */
 final class TimeOptions {
     private TimeOptions() {}
 
@@ -25,9 +25,9 @@ final class TimeOptions {
     }
 
     /**
-     * The bound of {@code --at}. Lists cut times off at the second or minute, so all of that second or minute counts.
+     * Returns the upper bound for {@code --at}. Listings truncate times, so the whole second or minute is included.
      *
-     * @param backups their times; they decide which is meant of a time that occurs twice when summer time ends
+     * @param backups the backup times, used to disambiguate a local time that occurs twice when summer time ends
      */
     static Instant latestBackupTime(String text, Instant now, ZoneId zone, List<Instant> backups) {
         TimeParser.Span span = span(text, now, zone);
@@ -38,13 +38,13 @@ final class TimeOptions {
                 .last();
     }
 
-    /** The exact moment; a day means its end. */
+    /** Parses a point in time. A date alone means the end of that day. */
     static Instant parse(String text, Instant now, ZoneId zone) {
         TimeParser.Span span = span(text, now, zone);
         return span.isDay() ? span.last() : span.first();
     }
 
-    /** The exact moment; a day means its beginning. */
+    /** Parses a point in time. A date alone means the start of that day. */
     static Instant parseStart(String text, Instant now, ZoneId zone) {
         return span(text, now, zone).first();
     }

@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
 
-/** The rules for a new passphrase that a person types. A script's passphrase file only needs the minimum of earlier releases. */
+/** The strength rules for a new passphrase that is typed. One from a file only needs the minimum length of earlier releases. */
 public final class TypedPassphrase {
     private static final int MIN_DISTINCT = 5;
 

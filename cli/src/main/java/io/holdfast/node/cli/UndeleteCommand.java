@@ -70,7 +70,7 @@ final class UndeleteCommand extends ApiCommand {
         return takeBack(cluster, output, ids);
     }
 
-    /** As many at once as a request takes; when one fails, those before it stay taken back. */
+    /** Undeletes in batches. If a batch fails, the earlier ones remain in effect. */
     private int takeBack(ClusterClient cluster, CommandOutput output, List<UUID> ids) {
         List<EndingView> stay = new ArrayList<>();
         List<UUID> left = ids;

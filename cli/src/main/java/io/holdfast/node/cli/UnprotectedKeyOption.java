@@ -33,7 +33,7 @@ final class UnprotectedKeyOption {
         }
     }
 
-    /** Marks a client's new move to wait for DR, unless the risk is accepted. */
+    /** Marks a client's dedup domain move as waiting for DR, unless the risk is accepted. */
     Resource mark(Resource moved) {
         return DedupDomainMoveFields.withPending(moved, !accepted);
     }

@@ -47,7 +47,7 @@ final class UpgradeCommand extends ApiCommand {
         return plan.obstacles().isEmpty() ? ExitCode.DONE : ExitCode.REFUSED;
     }
 
-    /** Nobody can wait for these: one follows the other, and a restart loses nothing of them. */
+    /** WAL jobs do not block an upgrade: they run back to back, and lose nothing in a restart. */
     private static int walJobs(ClusterClient cluster, StatusView status) {
         var open = new Requests.JobFilter(null, JobView.State.OPEN, status.openJobs());
         return status.openJobs() == 0

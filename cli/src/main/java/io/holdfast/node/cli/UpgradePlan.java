@@ -12,27 +12,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * The plan of a rolling upgrade: the remaining nodes, and whether the next one can be upgraded now.
  *
- * @param target the version that all are to run
- * @param nodes all of them, in the order of their upgrade: who writes the log comes after all who read it
- * @param obstacles why no node should be stopped now, in sentences; empty when nothing speaks against it
- * @param next whose turn it is; absent when all are done, or there is an obstacle
+ * @param target the version to upgrade to
+ * @param nodes all nodes in upgrade order: the log's writer comes after all its readers
+ * @param obstacles the reasons not to stop any node now
+ * @param next the node to upgrade next; null if all are done, or there is an obstacle
  */
 record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nullable String next) {
-    /** The one release whose status names no versions. */
+    /** The only release whose status reports no version. */
     private static final Release SILENT = new Release(0, 1, 0);
 
     /**
-     * One node.
+     * A node's upgrade state.
      *
-     * @param version that it runs; absent when that is not known
+     * @param version the running version; null if unknown
      */
     record Node(String node, String site, @Nullable String version, boolean done) {}
 
     /**
-     * The plan for a cluster.
+     * Plans a cluster's upgrade.
      *
-     * @param oldest that the target can share a cluster with
-     * @param replication as the status has it
+     * @param oldest the oldest release that can share a cluster with {@code target}
+     * @param replication the replication state from the cluster status
      */
     static UpgradePlan of(
             Release target,

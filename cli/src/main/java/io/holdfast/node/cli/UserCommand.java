@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast user add ada --role dr-operator"})
 final class UserCommand {
-    /** The options that say what opens a new key. */
+    /** The options that select how a user signs in: password, single sign-on or a setup link. */
     static final class CredentialOptions {
         @Option(
                 names = "--password-file",
@@ -56,7 +56,7 @@ final class UserCommand {
 
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
-        /** Seals a new account, has it written, and says how its owner gets in. */
+        /** Encrypts a new account's key under the chosen credential, saves the account, and prints how to sign in. */
         int give(
                 AccountSupport.Fresh fresh,
                 ClusterClient cluster,
@@ -251,7 +251,8 @@ final class UserCommand {
                         next -> accounts.replace(old, next),
                         output);
             }
-            // A portal has seen an owner's password and sessions, which must never open more.
+            // A portal has seen an owner's password and sessions, so these must never gain console
+            // rights.
             if (wanted.orElseThrow().isOwner()
                     != CertifiedRights.orNone(AccountSupport.proved(old, opened)).isOwner()) {
                 throw new CliException(

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The commands about vendors: two for an administrator, and two for a vendor, who needs no cluster. */
+/** The commands for vendor keys: two for administrators, and two for vendors that work without a cluster. */
 final class VendorCommands {
     private VendorCommands() {}
 
@@ -45,7 +45,7 @@ final class VendorCommands {
         return PackageManifest.name(new JsonView(Json.of(name), "vendor " + name));
     }
 
-    /** Those of a file's text. Who names the other file of {@code keygen} is told the right one. */
+    /** Parses a file's public keys. If it is the private key file from {@code keygen}, the error names the right file. */
     static List<PublicKey> publicKeys(Path file, String text) {
         if (text.contains("PRIVATE KEY") && !text.contains("BEGIN PUBLIC KEY")) {
             throw new CliException(
@@ -108,7 +108,7 @@ final class VendorCommands {
         }
     }
 
-    /** Ends the trust in a vendor. */
+    /** Stops trusting a vendor. */
     @Command(
             name = "distrust",
             description =
@@ -143,7 +143,7 @@ final class VendorCommands {
         }
     }
 
-    /** A command that asks no cluster. */
+    /** Base class of the commands that work without a cluster. */
     abstract static class Local implements Callable<Integer> {
         @Option(names = "--json", description = "Print one JSON value on stdout.")
         private boolean json;
@@ -164,7 +164,7 @@ final class VendorCommands {
         }
     }
 
-    /** Makes a vendor's keys. */
+    /** Generates a vendor's key pair. */
     @Command(
             name = "keygen",
             description =
@@ -208,7 +208,7 @@ final class VendorCommands {
         }
     }
 
-    /** Makes a package. */
+    /** Builds and signs a package. */
     @Command(
             name = "sign",
             description = "For vendors: make a signed package of a folder that has a method.json.",

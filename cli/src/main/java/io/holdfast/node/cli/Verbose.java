@@ -17,7 +17,7 @@ final class Verbose {
         return ON.orElse(false);
     }
 
-    /** The text with {@code --verbose}, else nothing. */
+    /** Returns the text if {@code --verbose} is on, or else an empty string. */
     static String only(String internals) {
         return isOn() ? internals : "";
     }

@@ -63,7 +63,8 @@ final class VerifyCommand extends ApiCommand {
                     if (now.stores().stream().allMatch(VerificationView.Store::ended)) {
                         break;
                     }
-                    // One that does not answer is waited for, as long as no other works.
+                    // The timeout for an unreachable store runs only while no other store is
+                    // verifying.
                     if (now.stores().stream().anyMatch(s -> !s.ended() && s.problem() == null)) {
                         heard = System.nanoTime();
                     }
@@ -111,7 +112,7 @@ final class VerifyCommand extends ApiCommand {
         return "verify  " + String.join("  ", parts);
     }
 
-    /** Whether a piece is not whole at two stores: then the same chunk may be damaged at both. */
+    /** Whether a backup is damaged in two stores, in which case both may lack the same chunk. */
     private static boolean isHurtTwice(VerificationView view) {
         List<UUID> pieces =
                 view.stores().stream()

@@ -35,13 +35,13 @@ final class VersionsCommand extends ApiCommand {
     private int limit;
 
     /**
-     * A version.
+     * One version of a file.
      *
-     * @param piece the newest backup that has it
-     * @param first when the oldest of them was made
-     * @param last when the newest was
-     * @param backups how many have it
-     * @param label of the newest one
+     * @param piece the newest backup that contains it
+     * @param first the time of the oldest such backup
+     * @param last the time of the newest
+     * @param backups how many backups contain it
+     * @param label the newest backup's label
      */
     private record Version(
             UUID piece, Moment first, Moment last, int backups, EntryView entry, String label) {
@@ -66,7 +66,7 @@ final class VersionsCommand extends ApiCommand {
         return withoutAgent || reading.excludeAgent();
     }
 
-    /** Lists the chosen path of a backup; empty when the file was not there yet, or not any more. */
+    /** Lists the selected path in a backup; empty if the backup does not contain it. */
     private interface Lister {
         Optional<List<EntryView>> list(BackupSelection choice) throws IOException;
     }
@@ -150,7 +150,7 @@ final class VersionsCommand extends ApiCommand {
         return versions.isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
     }
 
-    /** A source that is one file is listed under its name. */
+    /** Whether an entry is the requested file. A source that is a single file is listed under its own name. */
     private static boolean isMeant(EntryView found, BackupSelection choice) {
         return found.path().equals(choice.path())
                 || choice.path().isEmpty()

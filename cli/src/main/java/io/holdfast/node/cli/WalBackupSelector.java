@@ -23,7 +23,7 @@ import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Finds the shipped WAL that covers a point in time. What a running job has stored becomes a backup when the job ends. */
+/** Finds the shipped WAL that covers a point in time. The WAL of a running job becomes a backup only when the job ends. */
 final class WalBackupSelector {
     /** Backups of one job share their time; see {@link WalSource#BY_EXTENT}. */
     static final Comparator<PieceView> NEWEST_FIRST =
@@ -32,10 +32,10 @@ final class WalBackupSelector {
                     .thenComparing(piece -> WalSource.coveredUntil(piece.optional()))
                     .reversed();
 
-    /** A job whose agent is gone ends 25 s after it was told to. */
+    /** Must exceed the 25 s that a cancelled job takes to end if its agent is gone. */
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    /** The time for a leader of 0.3, which does not report it, to list the last checkpoint of such a job. */
+    /** How long a 0.3 leader, which does not report this step, may take to list an interrupted job's last checkpoint. */
     private static final Duration ADOPTION = Duration.ofSeconds(10);
 
     private static final Duration POLL = Duration.ofMillis(300);
@@ -45,7 +45,7 @@ final class WalBackupSelector {
     private final String source;
     private final boolean dryRun;
 
-    /** @param base as {@code pgbase://main} */
+    /** @param base the base backup's source, such as {@code pgbase://main} */
     WalBackupSelector(ClusterClient cluster, UUID client, String base, boolean dryRun) {
         this.dryRun = dryRun;
         this.cluster = cluster;
@@ -58,11 +58,10 @@ final class WalBackupSelector {
                 backup.piece().optional().getOrDefault(WalSource.COVERS, ""));
     }
 
-    /** @param moment empty for the newest one */
+    /** @param moment the time to cover; empty for the newest WAL */
     Optional<BackupSelection> find(Optional<Instant> moment) throws InterruptedException {
         Optional<BackupSelection> found = moment.flatMap(this::covering);
-        // The running job adds only moments after the listed ones, so it is not ended for an
-        // earlier gap.
+        // A running job only adds later WAL, so do not end it for an earlier gap.
         if (found.isPresent()
                 || moment.flatMap(at ->
                                 newest().flatMap(WalBackupSelector::coverage)
@@ -80,8 +79,8 @@ final class WalBackupSelector {
     }
 
     /**
-     * The WAL of the machine that made the last confirmed backup before a moment. The machine before it may have shipped beyond the takeover,
-     * as at a site that was cut off.
+     * Returns the WAL of the machine that made the last confirmed backup before a time. Its predecessor may have kept shipping
+     * after the takeover, as at a site that was cut off.
      */
     private List<BackupSelection> inServiceAt(Instant moment) {
         List<BackupSelection> all = all();
@@ -102,7 +101,7 @@ final class WalBackupSelector {
                 .toList();
     }
 
-    /** Why no listed WAL has a moment, and which moments are nearest; empty if there is no WAL. */
+    /** Describes the gap in the listed WAL around a time; empty if there is no WAL. */
     Optional<String> describeGap(Instant moment) {
         List<WalSource.Coverage> spans =
                 all().stream().flatMap(backup -> coverage(backup).stream()).toList();
@@ -133,7 +132,7 @@ final class WalBackupSelector {
         List<String> passed = DumpNotes.of(cluster, wal).backupEnds();
         Instant walEnd = WalSource.coveredUntil(wal.piece().optional());
         if (baseNotes.backupEnds().isEmpty() || passed.isEmpty()) {
-            // Release 0.3 noted no ends, so the times decide.
+            // Release 0.3 did not record backup ends, so compare the times.
             Moment began = base.piece().backupTime();
             return wal.piece().backupTime().micros() >= began.micros()
                             || !walEnd.isBefore(instant(began))
@@ -189,7 +188,7 @@ final class WalBackupSelector {
                                 .orElse("a base backup of " + CliFormat.time(piece.backupTime())));
     }
 
-    /** What the leader says of the shipping; empty if it is turned off. */
+    /** Returns the status of WAL shipping; empty if it is turned off. */
     Optional<ClientView.Wal> state() {
         return cluster.read(api -> api.clients()).stream()
                 .filter(view -> view.id().equals(client))
@@ -202,7 +201,10 @@ final class WalBackupSelector {
         return BackupSelection.allowed(cluster, client, source);
     }
 
-    /** The newest WAL that has a moment. Refuses if other WAL of that moment, or the last base backup before it, is of another history. */
+    /**
+     * Returns the newest WAL that covers a time. Fails if other WAL for that time, or the last base backup before it, has a
+     * different history.
+     */
     private Optional<BackupSelection> covering(Instant moment) {
         SequencedMap<Instant, BackupSelection> byBaseEnd = new LinkedHashMap<>();
         inServiceAt(moment)
@@ -249,7 +251,7 @@ final class WalBackupSelector {
     }
 
     private void finish(JobView job, Optional<Instant> moment) throws InterruptedException {
-        // Ending it pauses the shipping, so that is not done for a moment long before it.
+        // Ending the job pauses WAL shipping, so skip that for a time long before the job began.
         Instant oldest = instant(job.started()).minus(Duration.ofHours(1));
         if (job.state() == JobView.State.OPEN && moment.filter(oldest::isAfter).isEmpty()) {
             if (dryRun) {

@@ -18,9 +18,9 @@ import org.apache.commons.compress.archivers.ArchiveEntry;
 import org.apache.commons.compress.archivers.ArchiveOutputStream;
 
 /**
- * Writes a tree of a backup as an archive. Damage ends it without a trailer, so that no unpacker takes it for whole.
+ * Writes a backup's file tree as an archive. On damage it omits the trailer, so that the archive cannot pass as complete.
  *
- * @param <E> the format's entries
+ * @param <E> the format's entry type
  */
 public abstract class ArchiveWriter<E extends ArchiveEntry> {
     private final ArchiveOutputStream<E> archive;
@@ -29,18 +29,18 @@ public abstract class ArchiveWriter<E extends ArchiveEntry> {
         this.archive = archive;
     }
 
-    /** The entry of an archive; empty when the format cannot hold this type. */
+    /** Returns the archive header for an entry; empty if the format does not support its type. */
     abstract Optional<E> header(byte[] path, ManifestEntry entry);
 
     /** Whether a symbolic link's target is stored as its content. */
     abstract boolean storesTargetAsContent();
 
     /**
-     * Writes {@code top} under {@code name}, with all below it, and ends the archive.
+     * Writes {@code top} and its descendants under {@code name}, and finishes the archive.
      *
-     * @param name empty: what is in the folder stands at the archive's top
-     * @param skipped told the path of each entry that the format cannot hold
-     * @return how many entries have lost extended attributes, ACLs or flags
+     * @param name empty to put the folder's contents at the archive's root
+     * @param skipped receives the path of each entry that the format does not support
+     * @return the number of entries that lost extended attributes, ACLs or flags
      */
     public final long write(
             PieceReader piece, ManifestEntry top, byte[] name, Consumer<byte[]> skipped)

@@ -29,8 +29,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The paths of a mount: {@code CLIENT/TIME/path}, where the path is the one on the client, and a link {@code CLIENT/latest}. Backups
- * are opened when somebody looks into them. Not thread-safe.
+ * The paths of a mount: {@code CLIENT/TIME/path}, where the path is the one on the client, and a link {@code CLIENT/latest}.
+ * Backups are opened on first access. Not thread-safe.
  */
 public final class BackupNamespace {
     private static final String LATEST = "latest";
@@ -40,16 +40,16 @@ public final class BackupNamespace {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
 
-    /** Opens a backup; the caller of the namespace closes it. */
+    /** Opens backups. The namespace does not close them. */
     public interface Opener {
-        /** Called at most once for each that opens. */
+        /** Not called again for a backup that was opened successfully. */
         PieceReader open(PieceView backup) throws IOException;
     }
 
-    /** What a path names. */
+    /** A node of the mounted tree. */
     sealed interface Item {}
 
-    /** A folder that no backup has: the top, a client, or one above a backup's source. */
+    /** A synthetic folder: the root, a client, or a parent of a backup's source. */
     record Folder(Instant time, Map<String, Item> items) implements Item {}
 
     record Link(Instant time, String target) implements Item {}
@@ -57,14 +57,14 @@ public final class BackupNamespace {
     /** An entry of a backup. */
     record Stored(PieceReader piece, ManifestEntry entry) implements Item {}
 
-    /** The source of a backup that may not be open yet. */
+    /** A placeholder for a backup's root, which is opened on first access. */
     private record Unopened(PieceView backup) implements Item {}
 
     private final Opener opener;
     private final Folder top;
     private final Map<UUID, Stored> opened = new HashMap<>();
 
-    /** The kernel asks for each name of a folder that it has just listed. */
+    /** Cached because the kernel looks up each name of a folder that it has just listed. */
     private final Cache<String, Item> recent =
             CacheBuilder.newBuilder().maximumSize(CACHED_PATHS).build();
 
@@ -156,7 +156,7 @@ public final class BackupNamespace {
         return root;
     }
 
-    /** The names in a folder, read as the iterator moves; it may throw {@link java.io.UncheckedIOException}. */
+    /** Lists a folder lazily. The iterator may throw {@link java.io.UncheckedIOException}. */
     Iterator<String> list(String path) throws IOException {
         Item item = lookup(path);
         if (item instanceof Folder folder) {

@@ -5,15 +5,15 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The place of one reader in a folder of a mount. The kernel asks for a page of names at an offset, and asks again for those that
- * its caller had no room for, so the last page is kept. Not thread-safe.
+ * One reader's position in a mounted folder. Keeps the last page, because the kernel requests again the names that did not fit
+ * its caller's buffer. Not thread-safe.
  */
 final class FolderCursor {
     /** A page of names. */
     interface Page {
         /**
-         * @param next the offset of the name after this one
-         * @return false when it has no room for it
+         * @param next the offset of the following name
+         * @return false if the page is full
          */
         boolean add(String name, long next);
     }
@@ -26,12 +26,12 @@ final class FolderCursor {
         this.rest = names;
     }
 
-    /** False when it has moved past this offset. */
+    /** Returns false if the cursor has already discarded the name at this offset. */
     boolean reaches(long offset) {
         return offset >= firstKept;
     }
 
-    /** Gives the names from an offset that it {@link #reaches}, until the page is full or the folder ends. */
+    /** Adds names from an offset until the page is full or the folder ends. Requires {@link #canSeekTo}. */
     void fill(long offset, Page page) {
         int passed = (int) Math.min(kept.size(), offset - firstKept);
         kept.subList(0, passed).clear();

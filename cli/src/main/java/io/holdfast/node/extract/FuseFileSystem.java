@@ -55,13 +55,13 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                     "/usr/lib",
                     "/lib64");
 
-    /** Files whose chunk offsets and last chunks are kept; each takes up to 40 MB. */
+    /** Each cached file holds its chunk offsets and last chunks, up to 40 MB. */
     private static final int CACHED_FILES = 8;
 
-    /** Open folders whose place is kept; each holds a few nodes. Another is read again from its start. */
+    /** Each cached cursor holds a few manifest nodes. An evicted folder is read again from its start. */
     private static final int CACHED_FOLDERS = 16;
 
-    /** libfuse's own number for an entry of a listing. The C library would hide one with 0. */
+    /** libfuse's placeholder inode for directory entries. The C library hides entries with inode 0. */
     private static final long UNKNOWN_INODE = 0xffffffffL;
 
     private static final Duration UNMOUNT_POLL = Duration.ofMillis(500);
@@ -79,13 +79,12 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     private long openedFolders;
     private @Nullable Fuse fuse;
 
-    /** @param errors told why a request has failed; its caller sees only EIO */
+    /** @param errors receives the cause of each failed request, since the caller sees only EIO */
     public FuseFileSystem(BackupNamespace names, Consumer<String> errors) {
         this.names = names;
         this.errors = errors;
     }
 
-    /** Where libfuse 3 is installed. */
     public static Optional<Path> library() {
         return LIBRARY_FOLDERS.stream()
                 .flatMap(folder ->
@@ -97,7 +96,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     /**
      * Mounts, and returns once the folder shows the backups.
      *
-     * @param allowOther whether other users may look, as far as the backed-up permissions let them
+     * @param allowOther whether other users get access, subject to the backed-up permissions
      */
     public void mount(Path folder, Path library, boolean allowOther) throws IOException {
         this.allowOther = allowOther;
@@ -118,7 +117,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
         }
     }
 
-    /** Waits until somebody unmounts it. jfuse does not report that, so the folder's device is polled. */
+    /** Waits until the folder is unmounted. jfuse does not report that, so the folder's device is polled. */
     public static void awaitUnmount(Path folder) throws IOException, InterruptedException {
         while (!Files.getAttribute(folder, "unix:dev")
                 .equals(
@@ -174,7 +173,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
         int run() throws IOException;
     }
 
-    /** An exception that left a callback would end the JVM. */
+    /** Maps exceptions to errno values, since one that escapes a callback would kill the JVM. */
     private int answer(String path, Handler handler) {
         try {
             return handler.run();
@@ -344,7 +343,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                 : Map.of();
     }
 
-    /** An empty buffer asks for the size. */
+    /** Copies a value and returns its size. An empty buffer requests only the size. */
     private int sized(byte[] value, ByteBuffer into) {
         if (into.capacity() > 0) {
             if (into.remaining() < value.length) {

@@ -22,7 +22,11 @@ final class FuseStructs {
         }
     }
 
-    /** Fails if jfuse has changed, so that nothing is mounted. {@code platform} is the package of jfuse's implementation */
+    /**
+     * Fails before anything is mounted if jfuse's internals have changed.
+     *
+     * @param platform the package of jfuse's implementation
+     */
     FuseStructs(String platform) {
         this.inode = field(platform, "StatImpl", "stat", "st_ino", long.class);
         this.blocks = field(platform, "StatImpl", "stat", "st_blocks", long.class);
@@ -53,7 +57,7 @@ final class FuseStructs {
         inode.set(stat, number);
     }
 
-    /** {@code tar --sparse} takes a file without blocks for one hole, and does not read it. */
+    /** Needed because {@code tar --sparse} treats a file without blocks as one hole, and does not read it. */
     void setAllocated(Stat stat, long bytes) {
         blocks.set(stat, Math.ceilDiv(bytes, 512));
     }

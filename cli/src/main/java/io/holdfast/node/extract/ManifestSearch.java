@@ -28,9 +28,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Finds names in manifests, without an agent's index. Of each further backup it reads only the folders that differ. Not thread-safe. */
+/**
+ * Finds names in manifests, without an agent's index. After a client's first backup it reads only the folders that changed. Not
+ * thread-safe.
+ */
 public final class ManifestSearch {
-    /** So many paths fit the heap of a short command. */
+    /** Keeps the matches within the small heap of a command. */
     private static final int MOST_PATHS = 10_000;
 
     private final FileNameSearchPattern pattern;
@@ -39,9 +42,9 @@ public final class ManifestSearch {
     private int clients;
     private int backups;
 
-    /** Opens a backup, and closes it later. */
+    /** Opens backups. The search does not close them. */
     public interface Opener {
-        /** Its manifest. */
+        /** Returns a reader for the backup's manifest. */
         PieceReader open(PieceView backup) throws IOException;
     }
 
@@ -67,7 +70,7 @@ public final class ManifestSearch {
         final FileNameSearchPattern.Fit fit;
         final SequencedMap<VersionKey, Occurrence> versions = new LinkedHashMap<>();
 
-        /** In the backup that was read last. */
+        /** The version in the most recently read backup; null if it has none. */
         @Nullable VersionKey present;
 
         @Nullable Moment goneSince;
@@ -115,7 +118,6 @@ public final class ManifestSearch {
         }
     }
 
-    /** A search that has read nothing yet. */
     public ManifestSearch(FileNameSearchPattern pattern) {
         this.pattern = pattern;
     }
@@ -146,7 +148,7 @@ public final class ManifestSearch {
         clients += own.isEmpty() ? 0 : 1;
     }
 
-    /** Exact names first, then the most recently modified. */
+    /** Returns the results: exact matches first, then the most recently modified. */
     public FoundView view(int limit) {
         return new FoundView(
                 matches.stream()
@@ -191,7 +193,7 @@ public final class ManifestSearch {
             Match match = byPath.get(PathEscaper.of(path));
             if (match == null) {
                 if (matches.size() == MOST_PATHS) {
-                    gap("More than " + MOST_PATHS + " paths fit; give a longer pattern");
+                    gap("More than " + MOST_PATHS + " paths match; give a longer pattern");
                     return;
                 }
                 match = new Match(backup.clientName(), PathEscaper.of(path), fit);

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * One backup's frames as the storage of a restore or a listing.
+ * Presents one backup's frames as the storage for a restore or a listing.
  *
- * @param header answered from here, because a node does not pass it on with the other frames
+ * @param header served locally, because a node does not send it with the other frames
  */
 public record ReadOnlyStorage(PieceHeader header, FrameSource frames) implements JobStorage {
     @Override

@@ -28,14 +28,18 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * The frames and backups of some stores, such as the disks of a pool or the stores of both sites. A frame is taken from the first
- * store that has it whole. Nothing is written. Thread-safe.
+ * The frames and backups of several stores, such as the disks of a pool or the stores of both sites. A frame is read from the
+ * first store with an intact copy. Read-only and thread-safe.
  */
 public final class StoreSet implements FrameSource, Closeable {
     private final List<StoreReader> readers = new ArrayList<>();
     private final Set<StoreReader> withBucket = new HashSet<>();
 
-    /** Reads the indexes. @throws IOException when a folder is no store */
+    /**
+     * Reads the stores' indexes.
+     *
+     * @throws IOException if a folder is not a store
+     */
     public StoreSet(List<Path> folders) throws IOException {
         try {
             for (Path folder : folders) {
@@ -52,9 +56,9 @@ public final class StoreSet implements FrameSource, Closeable {
     }
 
     /**
-     * The headers of all backups, newest first. Where a job has left several, the earliest counts, as in a catalog.
+     * Returns the headers of all backups, newest first. If a job wrote several, the earliest wins, as in a catalog.
      *
-     * @param damage told of each pack or header that cannot be read, in a sentence
+     * @param damage receives a message for each unreadable pack or header
      */
     public List<PieceHeader> backups(Consumer<String> damage) throws IOException {
         Map<UUID, PieceHeader> found = new HashMap<>();
@@ -89,7 +93,7 @@ public final class StoreSet implements FrameSource, Closeable {
         }
     }
 
-    /** An error of a dying disk costs this frame alone. A bucket that does not answer is no damage, and ends the reading. */
+    /** A disk error counts as damage to this frame only. An unreachable bucket is not damage, and aborts the read. */
     private byte[] read(ChunkId id) throws IOException {
         IOException worst = null;
         for (StoreReader reader : readers) {

@@ -17,10 +17,10 @@ import org.apache.commons.compress.archivers.tar.TarConstants;
 
 /** Writes GNU tar, whose names are bytes: with owners, modes, times to the second, links, pipes and devices. */
 public final class TarWriter extends ArchiveWriter<TarArchiveEntry> {
-    /** The first name of each file that has several. */
+    /** The first path written for each hard-linked file, by link id. */
     private final Map<Integer, String> firstNames = new HashMap<>();
 
-    /** Into {@code out}, which stays open. */
+    /** Writes to {@code out}, and does not close it. */
     public TarWriter(OutputStream out) {
         super(stream(out));
     }

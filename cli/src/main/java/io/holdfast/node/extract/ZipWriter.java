@@ -12,7 +12,7 @@ import org.apache.commons.compress.archivers.zip.ZipArchiveOutputStream;
 
 /** Writes zip: files, folders and symbolic links, with modes and times. */
 public final class ZipWriter extends ArchiveWriter<ZipArchiveEntry> {
-    /** Into {@code out}, which stays open. */
+    /** Writes to {@code out}, and does not close it. */
     public ZipWriter(OutputStream out) {
         super(stream(out));
     }

@@ -10,13 +10,13 @@ import java.io.InputStream;
  * {@code /}, with or without a leading slash. Empty and {@code .} components are ignored, and a path with {@code ..} is skipped.
  */
 public interface EntrySink {
-    /** A folder. Those that are never given belong to root, with mode 755. */
+    /** Adds a folder. Parent folders that are never added are owned by root, with mode 755. */
     void folder(byte[] path, FileAttributes attributes) throws IOException;
 
-    /** A regular file. Reads its content to the end, and leaves the stream open. */
+    /** Adds a regular file. Reads its content to the end, and leaves the stream open. */
     void file(byte[] path, FileAttributes attributes, InputStream content) throws IOException;
 
-    /** A symbolic link, FIFO, socket or device; see {@link ManifestEntry} for the arguments. */
+    /** Adds a symbolic link, FIFO, socket or device; see {@link ManifestEntry} for the arguments. */
     void special(
             byte[] path,
             ManifestEntry.Type type,
@@ -25,9 +25,9 @@ public interface EntrySink {
             long device)
             throws IOException;
 
-    /** A further name of an entry that was given before. */
+    /** Adds a hard link to an earlier entry. */
     void hardLink(byte[] path, byte[] existing) throws IOException;
 
-    /** An entry, or a part of its metadata, that cannot be imported. The user is told. */
+    /** Reports to the user that an entry, or part of its metadata, cannot be imported. */
     void skipped(byte[] path, String why);
 }

@@ -7,11 +7,12 @@ import java.util.List;
 /**
  * A backup that another program made.
  *
- * @param origin {@code PROGRAM/ID}, in letters, digits and hyphens; the same whenever this backup is listed, also in a copy
- * @param name what its program calls it, for display
- * @param host the machine that it is of; empty when unknown
- * @param sources the absolute paths that were backed up, which hold all entries but the folders that lead to them; {@code /} when unknown
- * @param recordedPaths what its program says was backed up, wherever the entries have it; none if it does not say
+ * @param origin {@code PROGRAM/ID}, in letters, digits and hyphens; stable across listings and copies
+ * @param name its name in that program, for display
+ * @param host the machine that was backed up; empty if unknown
+ * @param sources the absolute paths that contain all entries except their parent folders; {@code /} if unknown
+ * @param recordedPaths the paths that the program recorded, which may differ from those of the entries; empty if it records
+ *     none
  */
 public record ForeignBackup(
         String origin,
@@ -21,7 +22,7 @@ public record ForeignBackup(
         List<String> sources,
         List<String> recordedPaths,
         Entries entries) {
-    /** A backup whose program records no paths but its sources. */
+    /** Creates a backup whose recorded paths are its sources. */
     public ForeignBackup(
             String origin,
             String name,
@@ -39,7 +40,6 @@ public record ForeignBackup(
                 entries);
     }
 
-    /** Copies the lists. */
     public ForeignBackup {
         sources = List.copyOf(sources);
         recordedPaths = List.copyOf(recordedPaths);
@@ -47,7 +47,11 @@ public record ForeignBackup(
 
     /** The content of a backup. */
     public interface Entries {
-        /** Gives every entry to the sink. @throws IOException when the backup cannot be read to its end */
+        /**
+         * Passes every entry to the sink.
+         *
+         * @throws IOException if the backup cannot be read completely
+         */
         void readInto(EntrySink sink) throws IOException;
     }
 }

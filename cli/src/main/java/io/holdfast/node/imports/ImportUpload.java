@@ -38,7 +38,7 @@ public final class ImportUpload implements PieceWriter.Source {
     }
 
     /**
-     * Carries out the order of an import.
+     * Executes an import's job order.
      *
      * @param tls the certificate that came with the order
      * @return the outcome to report
@@ -117,7 +117,7 @@ public final class ImportUpload implements PieceWriter.Source {
         backup.entries().readInto(tree);
         List<String> topPaths = tree.topPaths();
         series = ImportedSources.series(backup, topPaths, tree.listsRoot());
-        // Else an archive of one folder would be chosen for every path of its client.
+        // Otherwise an archive of one folder would be selected for every path of its client.
         sources = backup.sources().equals(List.of("/")) ? ImportedSources.of(topPaths) : List.of();
         return tree.write(record.dataPiece());
     }

@@ -25,7 +25,10 @@ public final class ImportedSources {
         return path.chars().noneMatch(c -> c == 0xFFFD || Character.isISOControl(c));
     }
 
-    /** The paths as text, or folders above those that do not {@link #fit}. None if only the root holds them all. */
+    /**
+     * Decodes the paths, replacing them with parent folders until they pass {@link #areValidSources}. Empty if only the root
+     * contains them all.
+     */
     static List<String> of(List<String> topPaths) {
         List<String> sources =
                 topPaths.stream()
@@ -62,9 +65,9 @@ public final class ImportedSources {
     }
 
     /**
-     * A number that the backups of one job of the other program share.
+     * Returns an id shared by all backups from the same job of the other program.
      *
-     * @param ofWorkingFolder whether the archive is of {@code .}; then only its name, without dates, says which folder that was
+     * @param isCurrentDirArchive whether the archive is of {@code .}; then only its name, without dates, identifies the folder
      */
     static long series(ForeignBackup backup, List<String> topPaths, boolean ofWorkingFolder) {
         List<String> parts = new ArrayList<>(List.of(backup.host()));

@@ -40,9 +40,9 @@ final class ImportedTree implements EntrySink {
     private long files;
     private long bytes;
 
-    /** A folder, unless it has an entry. Hard links share one. */
+    /** A tree node, which is a folder if {@code entry} is null. Hard links share a node. */
     private static final class Inode {
-        /** By name, one char for each byte, so that they sort as a manifest's do. */
+        /** Keyed by name with one char per byte, so that the order matches a manifest's. */
         final SortedMap<String, Inode> children = new TreeMap<>();
 
         @Nullable FileAttributes ofFolder;
@@ -203,13 +203,13 @@ final class ImportedTree implements EntrySink {
         });
     }
 
-    /** Writes the manifest of what is at and below an absolute path, which must be all. */
+    /** Writes the manifest of the tree at an absolute path. Fails if any entry is outside it. */
     PieceWriter.Contents write(String root) throws IOException {
         Inode at = top;
         for (String name : split(root.getBytes(StandardCharsets.UTF_8))) {
             Inode next = at.children.get(name);
             if (next == null || at.children.size() > 1) {
-                throw new JobFailed("It claims to be of " + root + ", and its entries are not");
+                throw new JobFailed("The backup's entries do not match its source " + root);
             }
             at = next;
         }

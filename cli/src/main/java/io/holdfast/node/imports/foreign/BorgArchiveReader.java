@@ -65,7 +65,7 @@ final class BorgArchiveReader {
         }
     }
 
-    /** Reads it through {@code export-tar}, for a repository that cannot be locked: {@code debug} needs the lock. */
+    /** Reads an archive through {@code export-tar}, for a repository that cannot be locked: {@code debug} needs the lock. */
     static void readWithoutLock(ForeignProgram borg, String name, EntrySink sink)
             throws IOException {
         // Unlike extract, export-tar succeeds with the zeros that a repair put in place of lost
@@ -144,7 +144,7 @@ final class BorgArchiveReader {
                 xattrs.values());
     }
 
-    /** Nanoseconds: a number, or little-endian bytes when 64 bits are too few. */
+    /** Parses a time in nanoseconds: a number, or little-endian bytes if it exceeds 64 bits. */
     private static Timestamp time(JsonNode value) {
         if (value.isNumber()) {
             return Timestamp.ofNanos(value.asLong());
@@ -161,7 +161,7 @@ final class BorgArchiveReader {
         return new String(bytes(value), UTF_8);
     }
 
-    /** Bytes that are not UTF-8 come as DEL and hexadecimal digits. */
+    /** borg encodes a value that is not UTF-8 as DEL followed by hexadecimal digits. */
     private static byte[] bytes(JsonNode value) {
         String text = value.asText("");
         return text.startsWith("\177")

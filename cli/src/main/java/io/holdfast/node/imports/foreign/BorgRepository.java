@@ -16,20 +16,23 @@ import java.util.Map;
 public final class BorgRepository {
     private BorgRepository() {}
 
-    /** Its archives, oldest first, without the checkpoints of unfinished ones. {@code environment} is added to the inherited one. */
+    /**
+     * Returns the archives, oldest first, without the checkpoints of unfinished ones. {@code environment} is added to the
+     * inherited one.
+     */
     public static List<ForeignBackup> list(String repository, Map<String, String> environment)
             throws IOException {
         return list("borg", repository, environment);
     }
 
-    /** The same, through this program. */
+    /** Lists the archives with the given borg executable. */
     public static List<ForeignBackup> list(
             String program, String repository, Map<String, String> environment) throws IOException {
         Map<String, String> variables = new HashMap<>(environment);
         variables.put("BORG_REPO", repository);
         variables.put("TZ", "UTC"); // borg prints local times without an offset
         if (!isSet("BORG_PASSPHRASE", variables) && !isSet("BORG_PASSCOMMAND", variables)) {
-            variables.put("BORG_PASSPHRASE", ""); // or it prompts on the terminal
+            variables.put("BORG_PASSPHRASE", ""); // otherwise borg prompts on the terminal
         }
         if (!isSet("BORG_UNKNOWN_UNENCRYPTED_REPO_ACCESS_IS_OK", variables)) {
             variables.put("BORG_UNKNOWN_UNENCRYPTED_REPO_ACCESS_IS_OK", "yes");

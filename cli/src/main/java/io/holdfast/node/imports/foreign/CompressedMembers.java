@@ -3,7 +3,7 @@ package io.holdfast.node.imports.foreign;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Decompresses members that follow each other, and ignores zeros after them: bsdtar pads what it writes to a pipe. */
+/** Decompresses concatenated members, and ignores trailing zeros, which bsdtar adds when writing to a pipe. */
 final class CompressedMembers extends BulkInputStream {
     /** Opens one member, and leaves the source just after it once it is read. */
     interface Decompressor {

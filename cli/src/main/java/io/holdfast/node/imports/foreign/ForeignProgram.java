@@ -35,7 +35,7 @@ record ForeignProgram(
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_ERROR_LINES = 8;
 
-    /** Runs it to its end, and parses its output. */
+    /** Runs the program to completion, and parses its output. */
     JsonNode json(String... arguments) throws IOException {
         try (InputStream output = start(arguments)) {
             return JSON.readTree(output.readAllBytes());
@@ -60,12 +60,12 @@ record ForeignProgram(
         return null;
     }
 
-    /** Its output, which ends only when it has succeeded. Closing that stops the program. */
+    /** Starts the program and returns its output. A non-zero exit fails the last read. Closing the stream stops the program. */
     InputStream start(String... arguments) throws IOException {
         return filter(InputStream.nullInputStream(), arguments);
     }
 
-    /** As {@link #start}, with an input. */
+    /** Like {@link #start}, with the given standard input. */
     InputStream filter(InputStream input, String... arguments) throws IOException {
         ProcessBuilder builder =
                 new ProcessBuilder(Stream.concat(command.stream(), Stream.of(arguments)).toList());
@@ -87,7 +87,7 @@ record ForeignProgram(
         return new IOException("Cannot read %s: %s\n%s".formatted(subject, what, advice));
     }
 
-    /** Without the environment, which holds passwords. */
+    /** Omits the environment, which holds passwords. */
     @Override
     public String toString() {
         return command.getFirst();

@@ -39,7 +39,7 @@ final class ForeignXattrs {
         this.sink = sink;
     }
 
-    /** Those in the pax records of an entry. */
+    /** Collects the attributes and ACLs in a tar entry's pax records. */
     static ForeignXattrs of(TarMember member, UnaryOperator<String> decodeName, EntrySink sink) {
         ForeignXattrs xattrs = new ForeignXattrs(member.path(), sink);
         member.fields()
@@ -67,12 +67,12 @@ final class ForeignXattrs {
         return values;
     }
 
-    /** The mode without the rights that only a dropped ACL had limited. */
+    /** Removes the mode bits that would grant access that a dropped ACL denied. */
     int narrowed(int mode) {
         return mode & allowedMode;
     }
 
-    /** Without their ACL, the group bits are no mask any more, and named users and groups count as group or others. */
+    /** Once an ACL is dropped, the group bits stop being a mask, and its named users and groups count as group or others. */
     private void narrowFor(List<String> acl) {
         for (String line : acl) {
             Matcher entry = ACL_ENTRY.matcher(line);

@@ -23,19 +23,19 @@ import java.util.stream.Stream;
 public final class ResticRepository {
     private ResticRepository() {}
 
-    /** Its snapshots, oldest first. {@code environment} is added to the inherited one. */
+    /** Returns the snapshots, oldest first. {@code environment} is added to the inherited one. */
     public static List<ForeignBackup> list(String repository, Map<String, String> environment)
             throws IOException {
         return list("restic", repository, environment);
     }
 
-    /** The same, through this program. */
+    /** Lists the snapshots with the given restic executable. */
     public static List<ForeignBackup> list(
             String program, String repository, Map<String, String> environment) throws IOException {
         Map<String, String> variables = new HashMap<>(environment);
         if (environment.containsKey("RESTIC_PASSWORD")
                 || environment.containsKey("RESTIC_PASSWORD_FILE")) {
-            // Inherited ones would override the given password, or conflict with it.
+            // Inherited values would override the given password, or conflict with it.
             variables.putIfAbsent("RESTIC_PASSWORD_FILE", "");
             variables.putIfAbsent("RESTIC_PASSWORD_COMMAND", "");
         }
@@ -74,7 +74,7 @@ public final class ResticRepository {
         return backups;
     }
 
-    /** All of them: restic leaves out one that it cannot load, and still succeeds. */
+    /** Returns all snapshots or fails. restic itself omits those that it cannot load, and still succeeds. */
     private static JsonNode snapshots(ForeignProgram restic) throws IOException {
         Set<String> missing;
         try (InputStream ids = restic.start("list", "snapshots")) {
@@ -92,7 +92,10 @@ public final class ResticRepository {
         return snapshot.path("paths").valueStream().map(JsonNode::asText).toList();
     }
 
-    /** The recorded paths, if the tree agrees: they are always absolute, while the tree has them as they were typed. */
+    /**
+     * Returns the recorded paths if they match the tree, or else {@code /}. Recorded paths are absolute, while the tree has
+     * them as typed.
+     */
     private static List<String> sources(ForeignProgram restic, JsonNode snapshot)
             throws IOException {
         List<String> unknown = List.of("/");

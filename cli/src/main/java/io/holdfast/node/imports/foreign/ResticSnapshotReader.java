@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * {@link ResticTrees}: the details of special files and, with an old restic, inode numbers.
  */
 final class ResticSnapshotReader {
-    /** What restic's JSON has for a byte that is not UTF-8. */
+    /** Replaces each byte that is not UTF-8 in restic's JSON. */
     static final char REPLACEMENT = 0xfffd;
 
     private static final Map<String, ManifestEntry.Type> SPECIAL_TYPES =
@@ -110,7 +110,7 @@ final class ResticSnapshotReader {
         }
     }
 
-    /** The part of a path that both commands spell alike. */
+    /** Reduces a path to the characters that {@code find} and {@code dump} print identically. */
     private static String comparable(String path) {
         return CharMatcher.is('/').trimFrom(CharMatcher.ascii().retainFrom(path));
     }
@@ -164,10 +164,10 @@ final class ResticSnapshotReader {
         }
     }
 
-    /** Gives the entry as a hard link if its inode was seen before, and tells whether it was. */
+    /** Emits the entry as a hard link if its inode was seen before, and returns whether it did. */
     private boolean giveHardLink(JsonNode node, byte[] path) throws IOException {
         long inode = (node.has("inode") ? node : storedNode()).path("inode").asLong();
-        // With the time, since an inode may be changed or reused during a backup.
+        // Include the mtime, since an inode may be changed or reused during a backup.
         String key =
                 node.path("device_id").asText() + " " + inode + " " + node.path("mtime").asText();
         byte[] existing = inode == 0 ? null : pathsByInode.putIfAbsent(key, path);
@@ -177,7 +177,7 @@ final class ResticSnapshotReader {
         return existing != null;
     }
 
-    /** The current entry as its tree has it. */
+    /** Returns the current entry's node from restic's tree blob. */
     private JsonNode storedNode() throws IOException {
         JsonNode node = MissingNode.getInstance();
         for (ResticFolder folder : parents) {

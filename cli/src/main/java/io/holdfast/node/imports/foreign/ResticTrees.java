@@ -53,7 +53,7 @@ final class ResticTrees {
                 .replaceAll(match -> Matcher.quoteReplacement(unescape(match.group(1))));
     }
 
-    /** A char for each byte of the text in UTF-8. */
+    /** Encodes text as UTF-8, with one char per byte. */
     static String utf8(String text) {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }

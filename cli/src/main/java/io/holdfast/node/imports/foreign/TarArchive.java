@@ -29,19 +29,19 @@ import org.apache.commons.compress.compressors.zstandard.ZstdUtils;
 public final class TarArchive {
     private static final int BUFFER_BYTES = 1 << 16;
 
-    /** As {@code zstd --long=31} writes. The window takes up to 2 GiB outside the heap. */
+    /** Allows archives from {@code zstd --long=31}. The window takes up to 2 GiB outside the heap. */
     private static final int MAX_ZSTD_WINDOW_LOG = 31;
 
     private static final String STANDARD_INPUT = "standard input";
 
     private TarArchive() {}
 
-    /** Whether another archive may have the same origin. */
+    /** Whether the archive came from standard input, so that only its time identifies it and another may have the same origin. */
     public static boolean isKnownByTimeAlone(ForeignBackup backup) {
         return backup.origin().startsWith("tar/") && backup.name().equals(STANDARD_INPUT);
     }
 
-    /** The archive in a file. Reads it once for its origin, which is the same for a copy. */
+    /** Returns the archive in a file. Its origin is the hash of the content, so a copy is recognized. */
     public static ForeignBackup ofFile(Path file, Instant time) throws IOException {
         if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
             throw new IOException(
@@ -93,7 +93,7 @@ public final class TarArchive {
         if (start.length == 0) {
             throw new IOException("it is empty");
         } else if (TarParser.isHeader(start)) {
-            return in; // its first name may begin like a magic number
+            return in; // checked first, since the first file name may resemble a magic number
         } else if (GzipCompressorInputStream.matches(start, start.length)) {
             return new CompressedMembers(in, GzipCompressorInputStream::new);
         } else if (BZip2CompressorInputStream.matches(start, start.length)) {
@@ -115,7 +115,7 @@ public final class TarArchive {
         long device = explained(name, member::device);
         switch (member.type()) {
             case '0', '\0', '7', 'S' -> {
-                if (member.text("path").endsWith("/")) { // a folder before ustar
+                if (member.text("path").endsWith("/")) { // how pre-ustar archives mark a folder
                     sink.folder(path, attributes);
                 } else {
                     sink.file(path, attributes, content(member, name));

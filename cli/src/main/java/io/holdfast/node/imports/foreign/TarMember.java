@@ -42,7 +42,7 @@ record TarMember(char type, Map<String, String> fields, InputStream content) {
                 seconds.longValue(), time.subtract(seconds).movePointRight(9).intValue());
     }
 
-    /** As {@code st_rdev} of Linux. */
+    /** Returns the device number, encoded like Linux's {@code st_rdev}. */
     long device() {
         long major = number("SCHILY.devmajor");
         long minor = number("SCHILY.devminor");

@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A stopped cluster of format 1: the newest state of any node, and the frames of all. Changes nothing. For one thread. */
+/** A stopped cluster of format 1: the newest state of any node, and the frames of all nodes. Read-only. Not thread-safe. */
 public final class Format1Cluster implements Closeable {
     private static final Pattern DATA_FOLDER =
             Pattern.compile("(?m)^data: +(['\"]?)(.+?)\\1( +#.*| *)$");
@@ -56,8 +56,8 @@ public final class Format1Cluster implements Closeable {
 
     private Format1Cluster(List<Path> nodes) throws IOException {
         for (Path node : nodes) {
-            // Without a pack, only the root certificate tells: later ones allow two levels of
-            // issuers.
+            // Without packs, only the root certificate reveals the format: later formats allow two
+            // levels of issuers.
             Path root = node.resolve("identity/ca.pem");
             if (Files.isReadable(root)
                     && Pem.readCertificates(root).getFirst().getBasicConstraints() == 2) {
@@ -151,7 +151,7 @@ public final class Format1Cluster implements Closeable {
                         + ". Add the folder of a backup server.");
     }
 
-    /** Its clients, groups, policies and schedules. One that is not valid today is left out, with a warning. */
+    /** Returns the clients, groups, policies and schedules. Skips those that are no longer valid, with a warning. */
     public List<Resource> resources() {
         List<Resource> valid = new ArrayList<>();
         for (Resource old : state.resources.values()) {
@@ -180,7 +180,7 @@ public final class Format1Cluster implements Closeable {
                 valid.add(resource);
             } catch (FormatException e) {
                 warnings.add(
-                        "The %s %s was passed over: %s"
+                        "The %s %s was skipped: %s"
                                 .formatted(old.type().word(), old.name(), e.getMessage()));
             }
         }
@@ -218,7 +218,7 @@ public final class Format1Cluster implements Closeable {
                 .toList();
     }
 
-    /** Those of the log, and those in the stores whose jobs the log does not know. */
+    /** Returns the backups in the log, plus those in the stores whose jobs are not in the log. */
     private Collection<Format1Piece> pieces() {
         Map<UUID, Format1Piece> pieces = new HashMap<>();
         Set<ByteString> others = new LinkedHashSet<>(packs.pieceHeaders);
@@ -235,7 +235,7 @@ public final class Format1Cluster implements Closeable {
                 }
                 String name = "Backup " + piece.id() + " of " + piece.clientName();
                 if (state.jobs.contains(body.uuid(3))) {
-                    warnings.add(name + " was passed over: its job did not finish.");
+                    warnings.add(name + " was skipped: its job did not finish.");
                     continue;
                 }
                 pieces.put(piece.id(), piece);
@@ -243,7 +243,7 @@ public final class Format1Cluster implements Closeable {
                     warnings.add(name + " is not in the log; it was found in a store.");
                 }
             } catch (IOException e) {
-                warnings.add("The header of a backup was passed over: " + e.getMessage() + ".");
+                warnings.add("The header of a backup was skipped: " + e.getMessage() + ".");
             }
         }
         return pieces.values();
@@ -265,7 +265,7 @@ public final class Format1Cluster implements Closeable {
                 piece.id(), piece.client(), piece.clientName(), piece.expiryMicros(), content);
     }
 
-    /** What was damaged or passed over so far, as sentences. Listing and reading add to it. */
+    /** Returns the messages so far about damaged or skipped data. Listing and reading backups may add more. */
     public List<String> warnings() {
         return List.copyOf(warnings);
     }

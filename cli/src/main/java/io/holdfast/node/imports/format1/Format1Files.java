@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
 final class Format1Files {
     private Format1Files() {}
 
-    /** The entries of a folder whose names match, sorted; none when it is no folder. */
+    /** Returns a folder's entries with matching names, sorted; empty if it is not a folder. */
     static List<Path> list(Path folder, String regex) throws IOException {
         if (Files.notExists(folder) || Files.isRegularFile(folder)) {
             return List.of();
@@ -28,7 +28,7 @@ final class Format1Files {
         }
     }
 
-    /** A file of version 1 without the SHA-256 at its end; empty when that does not match. */
+    /** Reads a version 1 file and strips its trailing SHA-256; empty if the header or checksum is wrong. */
     static Optional<ByteString> readChecked(Path file, String magic) throws IOException {
         ByteString all = UnsafeByteOperations.unsafeWrap(Files.readAllBytes(file));
         ByteString body = all.substring(0, Math.max(0, all.size() - 32));

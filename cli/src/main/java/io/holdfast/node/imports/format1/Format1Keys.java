@@ -17,16 +17,19 @@ import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Opens passphrase slots, and with their keys DATA and NODE frames. Both name their domain and key epoch in bytes 8 to 27. */
+/**
+ * Unlocks passphrase slots, and decrypts DATA and NODE frames with their keys. Slots and frames have their domain and key epoch
+ * in bytes 8 to 27.
+ */
 final class Format1Keys {
     private static final int SLOT_BYTES = 148;
     private static final int MAX_CHILDREN = 8192;
     private static final int MAX_PLAIN_BYTES = 4 << 20;
 
-    /** Each is an HMAC key for ids, then an AES key, of 32 bytes each. */
+    /** By domain and key epoch: a 32-byte HMAC key for ids, followed by a 32-byte AES key. */
     private final Map<ByteString, byte[]> secrets = new HashMap<>();
 
-    /** Whether the slot is intact and opens with this passphrase. */
+    /** Decrypts a slot and keeps its keys. Returns false if the slot is damaged or the passphrase is wrong. */
     boolean unlock(String base64, char[] passphrase) {
         byte[] key = {};
         try {

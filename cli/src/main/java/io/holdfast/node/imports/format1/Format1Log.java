@@ -37,7 +37,7 @@ final class Format1Log {
                 state.load(snapshot.get().substring(28), OptionalLong.empty());
                 break;
             }
-            warn.accept("The snapshot " + file + " is damaged and was passed over.");
+            warn.accept("The snapshot " + file + " is damaged and was skipped.");
         }
         for (Path file :
                 byLastNumber(lineage.resolve("current"), "log_(inprogress_|\\d+-)\\d{1,18}")) {
@@ -84,7 +84,7 @@ final class Format1Log {
                 throw new IOException("the next entry is missing");
             }
             if (entry.number(2) == index + 1) {
-                if (entry.has(3)) { // the others are Raft's own
+                if (entry.has(3)) { // other entries are internal to Raft
                     state.apply(
                             Format1Message.parseVersioned(entry.message(3).bytes(1)), index + 1);
                 }

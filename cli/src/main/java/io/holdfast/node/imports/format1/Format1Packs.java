@@ -60,7 +60,7 @@ final class Format1Packs {
         }
     }
 
-    /** A sealed pack has an index, which alone says which of its frames were not deleted. */
+    /** Reads a sealed pack's index, the only record of which frames were not deleted. Returns false if it is missing or damaged. */
     private boolean readIndex(Path pack) throws IOException {
         Path file = pack.resolveSibling(String.valueOf(pack.getFileName()).replace("pack", "idx"));
         if (!Files.exists(file)) {
@@ -98,7 +98,7 @@ final class Format1Packs {
         }
         if (damaged) {
             warn.accept(
-                    "The pack " + pack + " has torn or damaged records, which were passed over.");
+                    "The pack " + pack + " has torn or damaged records, which were skipped.");
         }
     }
 

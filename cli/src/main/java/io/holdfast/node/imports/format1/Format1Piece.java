@@ -13,7 +13,7 @@ record Format1Piece(
         long timeMicros,
         long expiryMicros,
         ByteString header) {
-    /** From a CatalogRecord of the log. */
+    /** Parses a CatalogRecord from the log. */
     static Format1Piece ofRow(Format1Message row, ByteString header) throws IOException {
         return new Format1Piece(
                 row.uuid(1),
@@ -25,7 +25,7 @@ record Format1Piece(
                 header);
     }
 
-    /** From a PieceBody of a store. */
+    /** Parses a PieceBody from a store. */
     static Format1Piece ofBody(Format1Message body, ByteString header) throws IOException {
         return new Format1Piece(
                 body.uuid(2),

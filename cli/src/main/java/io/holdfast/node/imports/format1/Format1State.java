@@ -55,7 +55,7 @@ final class Format1State {
         return epoch >> 8 > 0;
     }
 
-    /** Whether it had more than 20,000 jobs: the backups of the oldest are then only in the stores. */
+    /** Whether the cluster had more than 20,000 jobs, so that the backups of the oldest are only in the stores. */
     boolean hasDroppedJobs() {
         return droppedJobs;
     }
@@ -91,7 +91,7 @@ final class Format1State {
         }
     }
 
-    /** Applies an Entry, unless it is a repetition or was refused. */
+    /** Applies a log entry, unless it is a duplicate or was refused. */
     void apply(Format1Message entry, long index) throws IOException {
         Long first = operations.get(entry.uuid(2));
         if (first != null && index - first <= REMEMBERED_ENTRIES) {
@@ -203,7 +203,7 @@ final class Format1State {
         openJobs.clear();
     }
 
-    /** Takes a SeedBegin, or a snapshot's Seeding, which adds the chunks so far. */
+    /** Starts a seed from a SeedBegin message, or resumes one from a snapshot's Seeding, which includes the chunks so far. */
     private void beginSeed(Format1Message begin) {
         seed = begin;
         seedChunks.clear();
