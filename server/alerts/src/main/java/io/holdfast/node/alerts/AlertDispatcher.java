@@ -49,12 +49,9 @@ public final class AlertDispatcher {
     private Duration leaderSince = Duration.ZERO;
 
     /**
-     * Of a node.
-     *
-     * @param data its data folder
-     * @param key of its certificate
-     * @param record writes into the cluster state, or throws
-     * @param reports makes one, or throws an {@link ApiException}
+     * @param key the private key of the node's certificate
+     * @param stateWriter writes to the cluster state, or throws
+     * @param reportBuilder builds a report, or throws an {@link ApiException}
      */
     public AlertDispatcher(
             String self,
@@ -92,9 +89,9 @@ public final class AlertDispatcher {
     }
 
     /**
-     * Begins to send what is due.
+     * Starts sending the messages that are due.
      *
-     * @param now since this node began, by a monotonic clock
+     * @param now the node's uptime, by a monotonic clock
      */
     public void round(ClusterState state, Supplier<HealthSnapshot> look, Duration now) {
         for (UUID id : List.copyOf(outboxes.keySet())) {
@@ -146,7 +143,7 @@ public final class AlertDispatcher {
                                 timing.of(Timing.Wait.ALERT_RETRY)));
     }
 
-    /** The alerts that this node cannot send, by name. */
+    /** Returns the alerts that this node cannot send, sorted by name. */
     public List<HostHealthReport.UnsentAlert> mute() {
         return outboxes.values().stream()
                 .flatMap(o -> o.mute().stream())
@@ -154,7 +151,11 @@ public final class AlertDispatcher {
                 .toList();
     }
 
-    /** Sends a test now, and waits. @return why not all of its readers are known to have it */
+    /**
+     * Sends a test message and waits for the result.
+     *
+     * @return the problem, unless all recipients are known to have received it
+     */
     public Optional<String> test(String cluster, Resource alert) {
         AlertLine test =
                 new AlertLine(

@@ -17,18 +17,18 @@ record AlertLine(String kind, String subject, String what, String next) {
     static final String SWITCHOVER = "switchover";
     static final String CLIENT = "client ";
 
-    /** The worst first, and the cluster before its clients: no client pushes it out of a message. */
+    /** Most severe first, and cluster problems before client problems, so that clients cannot crowd them out of a message. */
     static final Comparator<AlertLine> ORDER =
             Comparator.comparing(AlertLine::severity)
                     .thenComparing(n -> n.kind().equals(ALARM))
                     .thenComparing(AlertLine::isOfClient)
                     .thenComparing(AlertLine::key);
 
-    /** What one node alone knows. It tells that itself, whether it leads or not. */
+    /** Problems known only to the node that has them. That node reports them even if it is not the leader. */
     private static final Set<String> OWN =
             Set.of(NO_LEADER, ALARM, "audit-not-kept", "console", "index", "not-pushed", "stuck");
 
-    /** Their rules end in words that a client may have chosen, behind the first {@link #QUOTE}. */
+    /** Kinds whose text may contain client-supplied words after the first {@link #QUOTE_PATTERN} match. */
     private static final Set<String> QUOTING =
             Set.of(
                     ALARM,
@@ -39,12 +39,12 @@ record AlertLine(String kind, String subject, String what, String next) {
                     "row-set-aside",
                     "warned-backup");
 
-    /** An alarm has its kind behind the first colon. */
+    /** Group 1 is the trusted start of the text. For an alarm it includes the alarm's kind, which follows the first colon. */
     private static final Pattern QUOTE = Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
 
     private static final int MOST_CHARS = 500;
 
-    /** Their text may end in a command with the ids of 30 backups, which must not be cut. */
+    /** Kinds whose text may end in a command listing 30 backup ids, which must not be truncated. */
     private static final Set<String> LISTING = Set.of("damage", "deletion-fails", "pool-member");
 
     private static final int MOST_LISTING_CHARS = 2_200;
@@ -60,7 +60,7 @@ record AlertLine(String kind, String subject, String what, String next) {
         return new AlertLine(need.kind(), need.subject(), need.what(), need.next());
     }
 
-    /** As much as a {@link #key} says. */
+    /** Rebuilds a line's kind and subject from its {@link #key}. */
     static AlertLine ofKey(String key) {
         String[] parts = key.split(": ", 2);
         return new AlertLine(parts[0], parts[parts.length - 1], "", "");
@@ -75,7 +75,7 @@ record AlertLine(String kind, String subject, String what, String next) {
         return LogSanitizer.of(line, most);
     }
 
-    /** Without a word that a client has chosen: a mail filter drops a whole message for one. */
+    /** Removes client-supplied text, which could make a mail filter drop the whole message. */
     AlertLine unquoted() {
         Matcher ours = QUOTE.matcher(what);
         return QUOTING.contains(kind) && ours.find()
@@ -83,7 +83,7 @@ record AlertLine(String kind, String subject, String what, String next) {
                 : this;
     }
 
-    /** What makes it the same as another. Not its words: a client could change them at will. */
+    /** Identifies the problem for deduplication. Excludes the text, which a client could vary at will. */
     String key() {
         return kind + ": " + subject;
     }
@@ -100,12 +100,12 @@ record AlertLine(String kind, String subject, String what, String next) {
         return subject.startsWith(CLIENT);
     }
 
-    /** Whether it happened once, and so is never over. */
+    /** Whether this is a one-time event, which is never reported as resolved. */
     boolean isEvent() {
         return kind.equals(FAILOVER) || kind.equals(SWITCHOVER);
     }
 
-    /** Whether it is critical, and no client can bring it about. */
+    /** Whether the problem is critical and cannot be caused by a client. */
     boolean isUrgent() {
         return severity() == Severity.CRITICAL && !isOfClient() && !kind.equals(ALARM);
     }

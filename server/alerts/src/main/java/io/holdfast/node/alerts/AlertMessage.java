@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * @param over reported problems that are now resolved
  * @param still keys of the problems reported earlier that are not resolved
  * @param whole whether the sender speaks for the cluster, not only for itself
- * @param reminder whether its news were reported before, and are still open
+ * @param reminder whether its problems were reported before and are still open
  */
 record AlertMessage(
         UUID id,
@@ -36,7 +36,7 @@ record AlertMessage(
         implements ChannelMessage {
     private static final int MOST_LINES = 60;
 
-    /** Teams takes 28 kB, with all that stands around the lines. */
+    /** Teams accepts 28 kB, including the JSON around the lines. */
     private static final int MOST_BYTES = 18_000;
 
     private static final int MOST_ITEMS = 1_000;
@@ -48,7 +48,7 @@ record AlertMessage(
         over = over.stream().sorted(AlertLine.ORDER).toList();
     }
 
-    /** One that is no reminder. */
+    /** Creates a message that is not a reminder. */
     AlertMessage(
             UUID id,
             String cluster,
@@ -65,13 +65,13 @@ record AlertMessage(
         return whole && news.isEmpty() && still.isEmpty();
     }
 
-    /** {@code critical} or {@code warning}; {@code over} without news. */
+    /** Returns {@code critical} or {@code warning}, or {@code over} if there are no new problems. */
     @Override
     public String severity() {
         return news.isEmpty() ? "over" : AlertResource.word(news.getFirst().severity());
     }
 
-    /** Made of kinds and names alone, never of what a client has said. */
+    /** Built only from kinds and names, never from client-supplied text. */
     @Override
     public String subject() {
         List<AlertLine> about = news.isEmpty() ? over : news;
@@ -129,7 +129,6 @@ record AlertMessage(
         return lines;
     }
 
-    /** For programs. */
     @Override
     public Json json() {
         return Json.object()

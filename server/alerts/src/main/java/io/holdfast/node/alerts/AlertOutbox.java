@@ -44,7 +44,7 @@ final class AlertOutbox {
     private final AlertRateLimiter pacing;
     private final AlertRateLimiter reportPacing;
 
-    /** What was sent, until the cluster state is seen to have it. */
+    /** Records of sent messages that the cluster state does not show yet. */
     private List<StateCommand.AlertTold> unnoted = List.of();
 
     private volatile Optional<HostHealthReport.UnsentAlert> lack = Optional.empty();
@@ -68,7 +68,7 @@ final class AlertOutbox {
         this.reports = reports;
     }
 
-    /** Why it cannot send. A failure stands until something was sent. */
+    /** Returns why the alert cannot be sent. A failure is reported until a send succeeds. */
     Optional<HostHealthReport.UnsentAlert> mute() {
         return lack.or(() ->
                 Stream.concat(failure.stream(), deferred.problem().stream())
@@ -119,7 +119,7 @@ final class AlertOutbox {
         told.forEach((key, micros) -> {
             AlertLine notice = AlertLine.ofKey(key);
             if (!pending.covers(alert, notice)) {
-                ended.add(notice); // it is not theirs any more, which is not the same as over
+                ended.add(notice); // no longer routed to this alert, which does not mean resolved
             } else if (pending.isOver(notice, micros) && !pacing.flaps(key)) {
                 ended.add(notice);
                 over.add(notice);
@@ -171,7 +171,7 @@ final class AlertOutbox {
         if (!reportPacing.isDue(alert.gather(), true, now)) {
             return;
         }
-        reportPacing.failed(now); // unless it gets through: making it may throw
+        reportPacing.failed(now); // assume failure until it is sent, since building it may throw
         AlertTimes.Report every = times.report().orElseThrow();
         ReportMessage message =
                 new ReportMessage(
@@ -183,7 +183,7 @@ final class AlertOutbox {
                         reports.apply(ReportPeriods.scope(alert, every)));
         if (send(resource, message)) {
             reportPacing.mended();
-            // With the book's own epoch: a report tells of no failover.
+            // Keep the recorded epoch, because a report does not announce a failover.
             unnoted =
                     List.of(
                             new StateCommand.AlertTold(
@@ -196,7 +196,7 @@ final class AlertOutbox {
         }
     }
 
-    /** A client's words go only into a message that tells of nothing but its own backup, and not after a refusal. */
+    /** Client-supplied text is allowed only in a message solely about that client's backup, and not after a failed send. */
     private boolean mayQuote(List<AlertLine> news, List<AlertLine> over) {
         return failure.isEmpty()
                 && over.isEmpty()
@@ -221,7 +221,11 @@ final class AlertOutbox {
         }
     }
 
-    /** Sends now, from any thread. @return whether anybody has got it */
+    /**
+     * Sends immediately; callable from any thread.
+     *
+     * @return whether at least one recipient received the message
+     */
     boolean send(Resource alert, ChannelMessage message) {
         String name = AlertLine.harmless(alert.name());
         try {
@@ -256,7 +260,11 @@ final class AlertOutbox {
         return UUID.nameUUIDFromBytes(parts.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** @param again whether the news are a reminder: their keys are ended and begun anew, which renews their time */
+    /**
+     * Records what was reported.
+     *
+     * @param isReminder if true, the problems' keys are closed and reopened, which resets their time
+     */
     private void note(
             PendingAlerts pending, List<AlertLine> news, List<AlertLine> ended, boolean again) {
         List<AlertLine> all = Stream.concat(news.stream(), ended.stream()).toList();
@@ -283,7 +291,7 @@ final class AlertOutbox {
         unnoted.forEach(record);
     }
 
-    /** The records of one message. Only the last counts it. */
+    /** Builds the commands that record one message. Only the last one increments the message count. */
     private List<StateCommand.AlertTold> entries(
             long before, Epoch epoch, List<String> begun, List<String> gone, boolean again) {
         List<StateCommand.AlertTold> entries = new ArrayList<>();

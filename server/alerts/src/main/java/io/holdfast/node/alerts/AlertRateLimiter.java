@@ -10,17 +10,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Limits how often one alert sends. Pure: times are given, as spans since any fixed moment. Not thread-safe. */
 final class AlertRateLimiter {
-    /** After {@link #BURST} messages, one in so long; but for urgent ones. */
+    /** After a burst of {@link #BURST} messages, one is allowed per interval. Urgent messages are exempt. */
     static final Duration EVERY = Duration.ofMinutes(10);
 
     static final int BURST = 6;
 
-    /** What comes back within so long after it was over has to stay away as long the next time. */
+    /** A problem that recurs within this time of being resolved must stay away this long to be reported as resolved again. */
     static final Duration FLAPS = Duration.ofHours(2);
 
     private static final int MOST_DOUBLINGS = 5;
 
-    /** Of what was told to be over, when that was, or when it was seen since. */
+    /** By key, when a problem was reported as resolved, or when it was last seen since. */
     private final Map<String, Duration> restless = new HashMap<>();
 
     private @Nullable Duration waitsSince;
@@ -34,7 +34,7 @@ final class AlertRateLimiter {
         this.firstRetry = firstRetry;
     }
 
-    /** These are wrong now. */
+    /** Updates flap detection with the current problems. */
     void saw(List<AlertLine> wrong, Duration now) {
         restless.values().removeIf(at -> now.minus(at).compareTo(FLAPS) >= 0);
         wrong.forEach(notice -> restless.replace(notice.key(), now));
@@ -44,12 +44,12 @@ final class AlertRateLimiter {
         return restless.containsKey(key);
     }
 
-    /** There is nothing to tell. */
+    /** Resets the gathering delay, because there is nothing to send. */
     void rest() {
         waitsSince = null;
     }
 
-    /** There is something to tell: whether now. */
+    /** Whether a pending message may be sent now. The first call starts the gathering delay. */
     boolean isDue(Duration gather, boolean urgent, Duration now) {
         nowNanos = now.toNanos();
         if (waitsSince == null) {
@@ -75,7 +75,6 @@ final class AlertRateLimiter {
         failures = Math.min(failures + 1, MOST_DOUBLINGS);
     }
 
-    /** It may work again: there is no need to wait. */
     void mended() {
         failures = 0;
         retryAt = Duration.ZERO;

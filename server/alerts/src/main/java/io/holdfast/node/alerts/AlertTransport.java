@@ -7,21 +7,25 @@ import java.util.Optional;
 
 /** Delivers alert messages from a node. Exception messages are user-facing and contain no secrets. Thread-safe. */
 interface AlertTransport {
-    /** Looks whether this node has what an alert needs, without sending. @throws IOException saying what it lacks */
+    /**
+     * Checks that this node has what the alert needs, without sending.
+     *
+     * @throws IOException naming what is missing
+     */
     void check(Resource alert) throws IOException;
 
     /**
-     * Sends, within a minute.
+     * Sends a message, blocking for at most a minute.
      *
-     * @throws IOException when nobody is known to have it
+     * @throws IOException if no recipient is known to have received it
      */
     Delivery send(Resource alert, ChannelMessage message) throws IOException;
 
     /**
-     * The outcome of a message that at least one recipient has got.
+     * The outcome of a message that reached at least one recipient.
      *
-     * @param refusal names the recipients who were refused for good
-     * @param deferred the recipients for whom the mail server asks for another try
+     * @param refusal names the recipients that were permanently rejected
+     * @param deferred the recipients for which the mail server asks for a retry
      */
     record Delivery(Optional<String> refusal, List<String> deferred) {
         static final Delivery COMPLETE = new Delivery(Optional.empty(), List.of());

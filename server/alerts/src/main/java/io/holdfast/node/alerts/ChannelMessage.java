@@ -5,6 +5,6 @@ interface ChannelMessage extends OutgoingMessage {
     /** The name of the alert. */
     String alert();
 
-    /** For programs: {@code critical}, {@code warning}, {@code over} or {@code report}. */
+    /** Returns the machine-readable severity: {@code critical}, {@code warning}, {@code over} or {@code report}. */
     String severity();
 }

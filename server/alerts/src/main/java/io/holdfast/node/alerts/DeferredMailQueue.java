@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The messages of one alert that the mail server has deferred for some recipients, as greylisting does. They are
- * kept in memory. Any thread may add and look; one at a time retries.
+ * kept in memory. Any thread may add or query; retries must not overlap.
  */
 final class DeferredMailQueue {
     private static final Logger LOG = LoggerFactory.getLogger(DeferredMailQueue.class);
@@ -49,7 +49,7 @@ final class DeferredMailQueue {
         queue.add(new Pending(recipient, letter));
     }
 
-    /** The line for {@code status}, while any message waits. */
+    /** Returns the problem to show in {@code status} while any message is queued. */
     Optional<HostHealthReport.UnsentAlert> problem() {
         List<Pending> waiting = List.copyOf(queue);
         String recipients =

@@ -9,10 +9,9 @@ import java.util.Set;
 /**
  * The cluster's health as one node sees it at one moment.
  *
- * @param needs as {@code holdfast status} has them there
- * @param leader who leads the active site
- * @param silent the other nodes that do not answer, but for those of an abandoned site
- * @param peers the other nodes that answer and have the cluster state, each with the names of the alerts that it cannot send
+ * @param needs the problems that {@code holdfast status} shows on that node
+ * @param silent the unreachable nodes, except those of an abandoned site
+ * @param peers for each other reachable node that has the cluster state, the names of the alerts that it cannot send
  */
 public record HealthSnapshot(
         ClusterState state,
@@ -20,20 +19,19 @@ public record HealthSnapshot(
         Leader leader,
         Set<String> silent,
         Map<String, Set<String>> peers) {
-    /** Copies the collections. */
     public HealthSnapshot {
         needs = List.copyOf(needs);
         silent = Set.copyOf(silent);
         peers = Map.copyOf(peers);
     }
 
-    /** Who leads the active site. */
+    /** The leader of the active site, relative to the observing node. */
     public enum Leader {
-        /** The node that sees. */
+        /** This node is the leader. */
         SELF,
-        /** One that answers it. */
+        /** Another reachable node is the leader. */
         OTHER,
-        /** Nobody, as far as it can tell. */
+        /** No leader is known. */
         NONE
     }
 }

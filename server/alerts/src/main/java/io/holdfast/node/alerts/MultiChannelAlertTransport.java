@@ -48,10 +48,9 @@ import org.slf4j.LoggerFactory;
 
 /** The {@link AlertTransport} for mail, webhooks and programs. Keeps no connection or thread between messages. */
 final class MultiChannelAlertTransport implements AlertTransport {
-    /** How long one letter may take. */
     static final Duration LIMIT = Duration.ofSeconds(30);
 
-    /** In a node's data folder: certificates that it trusts for alerts, beside those of Java and of the system. */
+    /** File in the node's data folder with CAs to trust for alerts, in addition to Java's and the system's. */
     static final String TRUSTED = "alert-ca.pem";
 
     private static final List<String> OF_SYSTEM =
@@ -120,7 +119,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
         };
     }
 
-    /** To an address of a data owner's choice. It is checked here, once more, so that no caller can forget it. */
+    /** Sends to an address chosen by a data owner. The address is checked again here, so that no caller can skip the check. */
     void deliver(Resource resource, String to, OwnerMessage letter) throws IOException {
         AlertResource alert = AlertResource.of(resource);
         String place =
@@ -162,7 +161,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
         return inTime(server, password, () -> SmtpSender.send(mail, password, tls(), letter));
     }
 
-    /** Of the answer only the status is read, and no redirection is followed: either could give the URL away. */
+    /** Reads only the response status and follows no redirects, since a body or redirect could leak the secret URL. */
     private Delivery post(String secret, UUID id, Json body) throws IOException {
         AlertSecretCipher.Hook hook;
         try {
@@ -201,7 +200,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
                 });
     }
 
-    /** No cause is passed on: a library's words may have the secret in them. */
+    /** Runs a send with the timeout. Drops the exception's cause, because a library's message may contain the secret. */
     private <T> T inTime(String who, String secret, Callable<T> sending) throws IOException {
         FutureTask<T> task = new FutureTask<>(sending);
         Thread.ofVirtual().name("alert-post").start(task);
@@ -237,7 +236,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
             return "the connection was refused";
         }
         if (has.test(java.net.ProtocolException.class)) {
-            return "its answer is not valid HTTP"; // and may be an echo of the request
+            return "its answer is not valid HTTP"; // not quoted, since it may echo the request
         }
         Throwable last = causes.getLast();
         String said = ErrorText.of(last).strip();
@@ -246,7 +245,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
                 : said;
     }
 
-    /** Read for each letter, so that a new certificate needs no restart. */
+    /** Reloads the trusted CAs for each message, so that a new certificate needs no restart. */
     private SSLContext tls() throws IOException, GeneralSecurityException {
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init((KeyStore) null);

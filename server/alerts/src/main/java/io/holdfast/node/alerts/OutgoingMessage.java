@@ -11,22 +11,22 @@ interface OutgoingMessage {
     /** Slack takes 3,000 characters in a block, and 50 blocks. */
     int LINES_OF_BLOCK = 2;
 
-    /** The same when the same news are sent again. */
+    /** Returns an id that stays the same when the same content is resent. */
     UUID id();
 
     String subject();
 
-    /** Few enough for every form. */
+    /** Returns the body, short enough for every format. */
     List<String> lines();
 
-    /** For programs. */
+    /** Returns the payload for webhooks and programs. */
     Json json();
 
     default String text() {
         return String.join("\n", lines()) + "\n";
     }
 
-    /** Blocks of plain text. */
+    /** Returns the Slack payload, as plain-text blocks. */
     default Json slack() {
         List<Json.Obj> blocks =
                 titled().gather(Gatherers.windowFixed(LINES_OF_BLOCK))
@@ -45,7 +45,7 @@ interface OutgoingMessage {
                 .build();
     }
 
-    /** An Adaptive Card of text runs, which unlike text blocks know no Markdown. */
+    /** Returns the Teams payload: an Adaptive Card of text runs, which unlike text blocks are not parsed as Markdown. */
     default Json teams() {
         List<Json.Obj> body =
                 titled().map(line -> typed("TextRun").put("text", line).build())

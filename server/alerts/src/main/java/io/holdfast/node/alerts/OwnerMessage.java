@@ -20,14 +20,14 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
     private static final int MOST_LINES = 30;
 
     /**
-     * One thing that it tells.
+     * One notification in the message.
      *
-     * @param kind a word for programs
-     * @param page of the portal on which to go on
+     * @param kind a machine-readable category
+     * @param page the portal page to link to
      */
     public record Line(String kind, String text, String page) {}
 
-    /** Copies the list. */
+    /** Sanitizes the cluster name and the lines. */
     public OwnerMessage {
         cluster = AlertLine.harmless(cluster);
         news =
@@ -37,7 +37,7 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
                         .toList();
     }
 
-    /** What went well gives way to all else. */
+    /** Returns the lines that fit. Successful jobs are dropped first. */
     private List<Line> shown() {
         return news.stream()
                 .sorted(Comparator.comparing(line -> line.kind().equals("done")))

@@ -8,18 +8,18 @@ import java.security.PrivateKey;
 /** Sends messages to data owners over an alert's channel. Thread-safe. */
 public interface OwnerMessageSender {
     /**
-     * Sends one, within a minute.
+     * Sends a message, blocking for at most a minute.
      *
      * @param to a mail address or a URL
-     * @throws IOException for people, without a secret; also where the alert does not allow that address
+     * @throws IOException if sending fails or the alert does not allow the address; the text is user-facing and contains no
+     *     secret
      */
     void send(Resource alert, String to, OwnerMessage letter) throws IOException;
 
     /**
-     * That of a node.
+     * Creates a node's sender.
      *
-     * @param data its data folder
-     * @param key of its certificate
+     * @param key the private key of the node's certificate
      */
     static OwnerMessageSender of(String self, Path data, PrivateKey key) {
         return new MultiChannelAlertTransport(self, data, key, MultiChannelAlertTransport.LIMIT)

@@ -28,13 +28,13 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** The problems that a node must report, their recipients, and those whose state it cannot know. */
+/** Decides from one health snapshot which problems a node must report, through which alerts, and which are resolved. */
 final class PendingAlerts {
 
-    /** A new leader has asked all nodes, stores and catalogs by then. */
+    /** The time a new leader needs to query all nodes, stores and catalogs. */
     static final Duration LEARNS = Duration.ofMinutes(2);
 
-    /** Each of them hides what else is wrong with a client's backups. */
+    /** Each of these problems masks any other problem with the client's backups. */
     private static final List<String> UNBACKED =
             List.of("failed-backup", "missed-backup", "suspended");
 
@@ -49,12 +49,11 @@ final class PendingAlerts {
     private final Duration lasted;
     private final Map<String, AlertLine> notices = new HashMap<>();
 
-    /** By the subjects that stand for them. */
     private final Map<String, StateQueries.Client> clients = new HashMap<>();
 
     private final Set<UUID> running;
 
-    /** @param lasted for how long {@link HealthSnapshot#leader} has been what it is */
+    /** @param leaderStableFor how long {@link HealthSnapshot#leader} has been unchanged */
     PendingAlerts(String self, HealthSnapshot snapshot, Duration lasted, Timing timing) {
         Instant now = timing.clock().instant();
         this.self = self;
@@ -74,7 +73,7 @@ final class PendingAlerts {
         }
         snapshot.needs().forEach(this::add);
         if (leads()) {
-            // What leads to a job says why that has warned.
+            // Skip a job's warning if another problem already points to that job.
             Set<String> explained =
                     snapshot.needs().stream().map(Need::next).collect(Collectors.toSet());
             BackupFreshness.warned(record, now).stream()
@@ -107,7 +106,7 @@ final class PendingAlerts {
         }
     }
 
-    /** Whether this node speaks for the cluster. Not while it hands over: it could not note what it has said. */
+    /** Whether this node reports for the whole cluster. False during a switchover, when it could not record what it sent. */
     boolean leads() {
         return snapshot.leader() == HealthSnapshot.Leader.SELF && state.draining().isEmpty();
     }
@@ -120,7 +119,7 @@ final class PendingAlerts {
         return state.mbr().map(Mbr::name).orElse("");
     }
 
-    /** What is wrong, and is for this node to tell by this alert. */
+    /** Returns the current problems that this node should report through the alert. */
     List<AlertLine> wrong(AlertResource alert) {
         String itself = AlertLine.harmless("alert " + alert.name() + " at node " + self);
         boolean anotherWatches =
@@ -135,9 +134,9 @@ final class PendingAlerts {
     }
 
     /**
-     * The problems to remind of: all that last, once one of them is due, so that they share one message from then on.
+     * Returns all open problems once any is due for a reminder, so that they share one message from then on.
      *
-     * @param told when each was last reported, by key
+     * @param reportedAt when each was last reported, by key
      */
     List<AlertLine> lasting(AlertTimes times, List<AlertLine> wrong, Map<String, Long> told) {
         // An alarm is an event: it does not last.
@@ -154,7 +153,7 @@ final class PendingAlerts {
                 : List.of();
     }
 
-    /** The changes of the active site after an epoch. */
+    /** Returns the failovers and switchovers after the given epoch. */
     List<AlertLine> moves(AlertResource alert, Epoch known) {
         List<AlertLine> moves = new ArrayList<>();
         Site before = known.site();
@@ -182,7 +181,7 @@ final class PendingAlerts {
         return moves.stream().filter(n -> covers(alert, n)).toList();
     }
 
-    /** Whether the route of an alert takes it. */
+    /** Whether the problem passes the alert's severity, owner and group filters. */
     boolean covers(AlertResource alert, AlertLine notice) {
         Optional<ClientResource> client =
                 Optional.ofNullable(clients.get(notice.subject())).map(StateQueries.Client::view);
@@ -193,7 +192,7 @@ final class PendingAlerts {
                         || alert.group().equals(client.map(ClientResource::group)));
     }
 
-    /** Whether something that was told is known to be so no more. What is merely out of sight is not. */
+    /** Whether a reported problem is known to be resolved. One that merely cannot be observed now is not. */
     boolean isOver(AlertLine told, long toldMicros) {
         if (notices.containsKey(told.key())) {
             return false;
@@ -214,7 +213,7 @@ final class PendingAlerts {
                         .noneMatch(node -> told.subject().endsWith("node " + node));
         return switch (told.kind()) {
             case AlertLine.NO_LEADER -> snapshot.leader() != HealthSnapshot.Leader.NONE;
-            // A process forgets its alarms when it ends.
+            // Alarms are lost on restart, so their absence proves nothing.
             case AlertLine.ALARM -> nowMicros - toldMicros > TimeUnit.DAYS.toMicros(1);
             case "not-shipped", "rpo" ->
                     state.repl().mode() == ReplicationStatus.Mode.SYNC || state.hasOneSite();

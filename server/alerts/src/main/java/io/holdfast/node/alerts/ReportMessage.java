@@ -23,7 +23,7 @@ record ReportMessage(
         implements ChannelMessage {
     private static final int MOST_CLIENTS = 40;
 
-    /** With the subject and the last line, within Slack's 50 blocks. */
+    /** Keeps the message, including its subject and last line, within Slack's 50 blocks. */
     private static final int MOST_LINES = 90;
 
     ReportMessage {
@@ -55,7 +55,7 @@ record ReportMessage(
         return lines;
     }
 
-    /** With the fields of an alert message, so that a receiver of those can read it. */
+    /** Uses the same fields as an alert message, so that one receiver can parse both. */
     @Override
     public Json json() {
         return Json.object()

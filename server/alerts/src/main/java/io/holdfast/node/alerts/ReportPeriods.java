@@ -16,7 +16,7 @@ import java.util.Optional;
 final class ReportPeriods {
     private static final String PREFIX = "report: ";
 
-    /** No time zone is further ahead of another. A later key was written by a wrong clock. */
+    /** Time zones never differ by more than this, so a later key was written by a wrong clock. */
     private static final int MOST_DAYS_AHEAD = 2;
 
     /** Today counts as a day, so seven would leave out the rest of last Monday. */
@@ -28,7 +28,7 @@ final class ReportPeriods {
         return key.startsWith(PREFIX);
     }
 
-    /** The keys that the next report's replaces. */
+    /** Returns the keys of the reports already sent, which the next report's key replaces. */
     static List<String> sent(SentAlerts book) {
         return book.open().keySet().stream().filter(ReportPeriods::isKey).toList();
     }

@@ -48,7 +48,7 @@ public final class SentAlertsFile {
         return book;
     }
 
-    /** A full disk does not stop alerts: then it is kept until the process ends. */
+    /** Records a sent message. If the disk is full, the record is kept only in memory, so alerts continue. */
     void note(StateCommand.AlertTold told, long nowMicros) {
         book = book.after(told, nowMicros);
         Json.Builder open = Json.object();

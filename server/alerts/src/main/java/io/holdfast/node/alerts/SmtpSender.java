@@ -44,14 +44,14 @@ final class SmtpSender {
 
     private SmtpSender() {}
 
-    /** Blocks until it is done, or its virtual thread is interrupted. With OAuth, the password is an access token. */
+    /** Blocks until the mail is sent or the calling virtual thread is interrupted. With OAuth, the password is an access token. */
     static Delivery send(Mail mail, String password, SSLContext tls, OutgoingMessage letter)
             throws IOException, MessagingException {
         Session session = session(mail, password, tls);
         MimeMessage message = new MimeMessage(session);
         message.setFrom(mail.from());
         message.setRecipients(Message.RecipientType.TO, String.join(",", mail.to()));
-        // "=?" would begin an encoded word, in which a reader finds any character.
+        // "=?" would start a MIME encoded word, which can decode to any character.
         message.setSubject(letter.subject().replace("=?", "= ?"), "UTF-8");
         message.setText(letter.text(), "UTF-8");
         message.setHeader("Auto-Submitted", "auto-generated");
@@ -126,7 +126,7 @@ final class SmtpSender {
         try {
             transport.close();
         } catch (MessagingException e) {
-            // It has taken the mail or not, whatever becomes of the farewell.
+            // A failed QUIT does not change whether the mail was accepted.
         }
     }
 
@@ -158,8 +158,8 @@ final class SmtpSender {
         for (InetAddress address : InetAddress.getAllByName(server.host())) {
             Socket socket = new BoundedSocket();
             try {
-                // Under the name that was written, which STARTTLS checks; not under what DNS calls
-                // the address.
+                // Keep the configured host name, which STARTTLS verifies, instead of the reverse
+                // DNS name.
                 socket.connect(
                         new InetSocketAddress(
                                 InetAddress.getByAddress(server.host(), address.getAddress()),
@@ -187,7 +187,7 @@ final class SmtpSender {
         return socket;
     }
 
-    /** The library keeps an answer of any length in memory. */
+    /** Limits the bytes read, because the mail library buffers a response of any length. */
     private static final class BoundedSocket extends Socket {
         private int left = 256 * 1024;
 
