@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Forecasts when a store will be full. Pure. */
 final class CapacityForecaster {
-    /** Whole weeks, so that each day of the week counts alike. */
+    /** Whole weeks, so that each weekday has the same weight. */
     private static final int DAYS = 28;
 
     private static final int FARTHEST_DAYS = 3650;
@@ -25,17 +25,17 @@ final class CapacityForecaster {
 
     private CapacityForecaster() {}
 
-    /** The first day that counts. */
+    /** Returns the first epoch day that the forecast uses. */
     static long firstDay(Instant now) {
         return BackupHistoryStore.day(now.toEpochMilli() * 1000) - DAYS;
     }
 
-    /** @param fills of all stores from {@link #firstDay} on, oldest first */
+    /** @param fills the daily usage of all stores since {@link #firstDay}, oldest first */
     static StoreForecast forecast(StatusView.Store store, List<StoreFill> fills, Instant now) {
         if (!store.reachable() || store.freeBytes() < 0) {
             return unknown(store, "the store does not answer");
         }
-        // The step from nothing to the first backups is no growth that goes on.
+        // Skip empty samples: the jump to the first backups is not ongoing growth.
         Optional<StoreFill> first =
                 fills.stream()
                         .filter(f -> f.getStore().equals(store.endpoint()) && f.getUsedBytes() > 0)

@@ -40,7 +40,7 @@ final class DailyOutcomeTotals {
         clients.forEach(client -> lines.put(client.id().toString(), new Line(days)));
     }
 
-    /** The first day that it wants to be told of. */
+    /** Returns the first epoch day for which sums are needed. */
     long firstDay() {
         return today + 1 - Math.max(WEEK, days.length);
     }

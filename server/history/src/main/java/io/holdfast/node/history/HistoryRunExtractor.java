@@ -27,7 +27,10 @@ final class HistoryRunExtractor {
 
     private HistoryRunExtractor() {}
 
-    /** How a job counts. A dry run does not, nor a restore that was stopped or refused, nor a backup that runs or goes on as another job. */
+    /**
+     * Returns a job's outcome for the history. Empty for a dry run, a cancelled or refused restore, and a backup that is
+     * running or continued by another job.
+     */
     static Optional<Outcome> outcome(JobRecord job) {
         if (!job.isLiveBackup()) {
             boolean ended =
@@ -73,8 +76,8 @@ final class HistoryRunExtractor {
     }
 
     /**
-     * The starts whose time ran out after one moment and until another, and that have no job, each under the id that its job would have. Nothing
-     * is said of the time before a client's plan last changed, nor of that whose jobs are forgotten.
+     * Returns the scheduled starts that have no job and whose start window closed in {@code (after, until]}, each under the id
+     * its job would have had. Ignores starts before the client's plan last changed, or before the oldest retained job.
      */
     static Stream<HistoryRun> missed(StateQueries record, Instant after, Instant until) {
         ClusterState state = record.state();
@@ -113,7 +116,7 @@ final class HistoryRunExtractor {
                                 .build());
     }
 
-    /** Those for which clients have stopped waiting within that time, and that are later than {@code known}. */
+    /** Returns the scheduled starts later than {@code known} whose start window closed in {@code (after, until]}. */
     private static List<Instant> starts(
             StateQueries record,
             ScheduleResource schedule,

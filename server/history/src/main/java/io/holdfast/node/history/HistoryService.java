@@ -45,15 +45,15 @@ import java.util.stream.Stream;
  * the days that have changed. Thread-safe; blocks.
  */
 public final class HistoryService implements HistoryApi {
-    /** How long a catalog is waited for, before the next one is asked. */
+    /** How long to wait for a catalog before trying the next one. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
     private static final int REMEMBERED_DAYS = 31;
 
-    /** These take 16 MB; the days of more are read each time. */
+    /** Bounds the cache to about 16 MB. Days with more clients are read each time. */
     private static final int REMEMBERED_CLIENTS = 3_000;
 
-    /** Of so many clients, nothing is worked out for the others. */
+    /** Up to this many clients, queries are restricted to those clients. */
     private static final int FEW = 200;
 
     private final Site site;
@@ -70,12 +70,12 @@ public final class HistoryService implements HistoryApi {
     private record ReadDay(long digest, List<HistorySum> sums) {}
 
     /**
-     * @param site of this node
-     * @param stores asks the stores of both sites how full they are
-     * @param proven whether a job's piece may be shown at both sites, as of now
-     * @param forgottenProven the same of all jobs that a record has forgotten
-     * @param heard what this node knows of clients beside the cluster state
-     * @param isSilent whether no node of another site answers
+     * @param site this node's site
+     * @param stores queries the usage of both sites' stores
+     * @param isProtected supplies a current test of whether a job's backup may be shown as at both sites
+     * @param evictedProtected whether that holds for all jobs evicted from the cluster state
+     * @param clientFacts what this node knows of clients beyond the cluster state
+     * @param isSiteUnreachable whether no node of the given site responds
      */
     HistoryService(
             Site site,
@@ -98,7 +98,7 @@ public final class HistoryService implements HistoryApi {
         this.clock = clock;
     }
 
-    /** Of a node at a site. */
+    /** Creates the service for a running node. */
     public static HistoryService of(
             Site site,
             Supplier<ClusterState> record,
@@ -190,7 +190,7 @@ public final class HistoryService implements HistoryApi {
                 .toList();
     }
 
-    /** Whether the caller may see a client. Sums cannot be narrowed afterwards, so they are made of these alone. */
+    /** Whether the caller may see a client. Totals cannot be filtered afterwards, so they include only visible clients. */
     public static boolean isVisible(ClusterState state, UUID client) {
         return Caller.current()
                 .map(caller ->
@@ -203,7 +203,7 @@ public final class HistoryService implements HistoryApi {
                 .orElse(true);
     }
 
-    /** Refuses while this node has no record: that is not a cluster without clients. */
+    /** Throws until this node has the cluster state, so that the cluster does not appear to have no clients. */
     private StateQueries lookup() {
         StateQueries lookup = ClientOwnership.seen(record.get());
         var _ = lookup.mbr();
@@ -218,7 +218,7 @@ public final class HistoryService implements HistoryApi {
         T ask(BackupHistoryStore database) throws RemoteException;
     }
 
-    /** The first answer; whoever gives none is added to {@code silent}. */
+    /** Returns the result from the first database that responds, and adds those that fail to {@code unreachable}. */
     private <T> Optional<T> first(StateQueries lookup, Set<Endpoint> silent, Question<T> question) {
         for (Endpoint at : HistoryWriter.databases(lookup, nearest(lookup))) {
             try {
@@ -252,7 +252,7 @@ public final class HistoryService implements HistoryApi {
         return tally;
     }
 
-    /** Their ids; none when they are many. */
+    /** Returns the clients' ids, or an empty list (no filter) if there are too many. */
     private static List<String> few(List<StateQueries.Client> clients) {
         return clients.size() > FEW
                 ? List.of()
@@ -271,7 +271,7 @@ public final class HistoryService implements HistoryApi {
         return known.sums();
     }
 
-    /** Of all catalogs of the nearest site; empty when one is silent. */
+    /** Returns backup totals by client from the nearest site's catalogs, or empty if any catalog is unreachable. */
     private Optional<Map<String, ClientPieces>> pieces(StateQueries lookup, List<String> only) {
         List<Endpoint> all = NodeRpcClients.at(lookup, lookup.catalogAddresses(), nearest(lookup));
         if (all.isEmpty()) {
@@ -288,7 +288,7 @@ public final class HistoryService implements HistoryApi {
                                                 HistoryService::together)));
     }
 
-    /** Of a client that has changed its catalog. */
+    /** Merges the totals of a client that has backups in two catalogs. */
     private static ClientPieces together(ClientPieces one, ClientPieces other) {
         ClientPieces.Builder both =
                 (one.getNewestMicros() > other.getNewestMicros() ? one : other)

@@ -44,7 +44,7 @@ public final class HistoryWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryWriter.class);
     private static final Duration LOOK = Duration.ofMinutes(1);
 
-    /** How far back a new leader looks for starts that nobody made. */
+    /** How far back a new leader searches for missed backups. */
     private static final Duration BACK = Duration.ofDays(35);
 
     private final Supplier<ClusterState> record;
@@ -52,10 +52,10 @@ public final class HistoryWriter {
     private final Supplier<List<StatusView.Store>> stores;
     private final InstantSource clock;
 
-    /** The databases that have all that was told, with their incarnations. */
+    /** The databases that have received every write, with their incarnations. */
     private final Map<Endpoint, String> level = new LinkedHashMap<>();
 
-    /** Of each store, the last day on which it was noted. */
+    /** By store, the last day on which its usage was recorded. */
     private final Map<String, Long> filled = new HashMap<>();
 
     private Map<UUID, HistoryRun.Outcome> told = Map.of();
@@ -63,7 +63,7 @@ public final class HistoryWriter {
     private Instant missedUntil = Instant.EPOCH;
     private Instant looked = Instant.EPOCH;
 
-    /** @param stores asks the stores of both sites how full they are */
+    /** @param stores queries the usage of both sites' stores */
     public HistoryWriter(
             Supplier<ClusterState> record,
             Function<Endpoint, BackupHistoryStore> catalogs,
@@ -84,7 +84,7 @@ public final class HistoryWriter {
                 .toList();
     }
 
-    /** One round; blocks. */
+    /** Writes the history that is new since the last round. Blocks. */
     public void round() {
         StateQueries lookup = StateQueries.in(record.get());
         Instant now = clock.instant();
@@ -106,7 +106,7 @@ public final class HistoryWriter {
         }
     }
 
-    /** Makes a database level, unless it is. */
+    /** Brings a new or previously unreachable database in sync with the others. */
     private void welcome(Endpoint at, Instant now) {
         String known = level.remove(at);
         try {
@@ -203,7 +203,7 @@ public final class HistoryWriter {
             try {
                 catalogs.apply(at).addHistory(runs, fills);
             } catch (RemoteException e) {
-                LOG.info("Catalog {} gets its history later: {}", at, e.getMessage());
+                LOG.info("Cannot write the history to catalog {}; will retry: {}", at, e.getMessage());
                 level.remove(at);
             }
         }

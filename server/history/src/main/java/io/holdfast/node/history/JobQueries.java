@@ -46,7 +46,7 @@ public final class JobQueries {
     private final Predicate<JobRecord> proven;
     private final Map<UUID, String> names = new HashMap<>();
 
-    /** @param proven whether a job's piece may be shown at both sites */
+    /** @param isProtected whether a job's backup may be shown as at both sites */
     public JobQueries(ClusterState state, Predicate<JobRecord> proven) {
         this.state = state;
         this.lost = state.lostPieces();
@@ -54,10 +54,10 @@ public final class JobQueries {
     }
 
     /**
-     * Searches.
+     * Returns one page of matching jobs, with counts by outcome and hour.
      *
-     * @param visible whose jobs count at all
-     * @param running how far the running jobs are; asked only when one is shown
+     * @param visible selects the clients whose jobs are included
+     * @param running supplies the progress of running jobs; called only if the page has one
      */
     public Found search(
             Search search,
@@ -145,7 +145,7 @@ public final class JobQueries {
         return names.computeIfAbsent(job.client(), id -> ApiViewFactory.clientName(state, id));
     }
 
-    /** That of a restore may name files, which are not for everybody who sees the job. */
+    /** Hides a restore's message, which may name files that not every viewer of the job may see. */
     private String message(JobRecord job) {
         return job.isBackup() ? JobDrainPlanner.shown(state, job) : "";
     }
@@ -173,7 +173,11 @@ public final class JobQueries {
                 : "one-site";
     }
 
-    /** One job, with what the leader has {@code heard} of it while it runs. */
+    /**
+     * Builds a job's result row.
+     *
+     * @param progress the latest report, if the job is running
+     */
     public Row row(JobRecord job, JobView.@Nullable Progress heard) {
         return new Row(
                 job.id(),
@@ -188,12 +192,12 @@ public final class JobQueries {
                 runs(job) && heard != null ? part(job, heard).orElse(null) : null);
     }
 
-    /** A job that has outgrown its yardstick has none. */
+    /** Estimates the completed fraction. Empty once the job has outgrown its reference job. */
     private Optional<Double> part(JobRecord job, JobView.Progress heard) {
         return yardstick(job)
                 .filter(_ -> !job.isLog())
                 .map(JobRecord::totals)
-                // Of a few files, one may take all the time.
+                // With only a few files, a single one may take all the time.
                 .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)
                 .map(whole ->
                         job.level().equals("incremental")
@@ -202,7 +206,10 @@ public final class JobQueries {
                 .filter(part -> part >= 0 && part < 1);
     }
 
-    /** Of a backup the one before, of the same sources; of a whole restore the backup that it reads. */
+    /**
+     * Returns the job to measure progress against: the previous backup of the same sources, or the backup that a full restore
+     * reads.
+     */
     private Optional<JobRecord> yardstick(JobRecord job) {
         if (job.isBackup()) {
             return state.jobsOf(job.client()).stream()

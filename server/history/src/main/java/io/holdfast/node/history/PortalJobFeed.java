@@ -53,16 +53,20 @@ public final class PortalJobFeed implements FeedApi {
     private final InstantSource clock;
     private final Semaphore turn = new Semaphore(1, true);
 
-    /** Used by who has the turn. */
+    /** Guarded by {@code requestPermit}. */
     private @Nullable Known known;
 
-    /** @param of the very lists of resources that it was made of */
+    /**
+     * A cached roster.
+     *
+     * @param inputs the resource lists that it was built from, compared by identity
+     */
     private record Known(
             List<? extends List<VersionedResource>> of,
             Roster roster,
             Map<String, Followed> byClient) {}
 
-    /** @param seal that all nodes have */
+    /** @param sealingKey shared by all nodes */
     public PortalJobFeed(
             Supplier<ClusterState> record,
             Function<Endpoint, BackupHistoryStore> catalogs,
@@ -74,7 +78,7 @@ public final class PortalJobFeed implements FeedApi {
         this.clock = clock;
     }
 
-    /** What the feed calls a client or a job. */
+    /** Returns the pseudonymous id under which the feed lists a client or job. */
     public static long opaque(SealingKey seal, Object id) {
         return ByteBuffer.wrap(Base64.getUrlDecoder().decode(seal.mark("feed " + id))).getLong();
     }
@@ -88,8 +92,7 @@ public final class PortalJobFeed implements FeedApi {
         }
         try {
             StateQueries lookup = StateQueries.in(record.get());
-            var _ = lookup.mbr(); // refuses while this node has no record: that is not a cluster
-            // without owners
+            var _ = lookup.mbr(); // throws without cluster state, instead of reporting no owners
             return answer.apply(lookup);
         } finally {
             turn.release();
@@ -101,7 +104,7 @@ public final class PortalJobFeed implements FeedApi {
         return inTurn(lookup -> known(lookup.state()).roster());
     }
 
-    @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
+    @SuppressWarnings("ReferenceEquality") // a changed list is a new instance
     private Known known(ClusterState state) {
         List<? extends List<VersionedResource>> of =
                 Stream.of(Resource.Type.CLIENT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE)
@@ -180,7 +183,7 @@ public final class PortalJobFeed implements FeedApi {
                     ApiException.Kind.UNAVAILABLE, "No catalog answers", "Try again later");
         }
         if (silent) {
-            before.forEach(after::putIfAbsent); // it goes on there when it is back
+            before.forEach(after::putIfAbsent); // resume there once it is reachable
         }
         return new Page(
                 runs,
@@ -192,7 +195,7 @@ public final class PortalJobFeed implements FeedApi {
                 roster);
     }
 
-    /** What is no place of a database counts as its beginning. */
+    /** Parses a cursor into positions by database. A missing or malformed position means the beginning. */
     private static Map<String, Long> places(String cursor) {
         Map<String, Long> places = new LinkedHashMap<>();
         PLACE.matcher(cursor)

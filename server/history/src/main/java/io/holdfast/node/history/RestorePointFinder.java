@@ -53,10 +53,10 @@ final class RestorePointFinder {
     private final Map<String, String> troubles = new HashMap<>();
 
     /**
-     * @param proven whether a job's piece may be shown at both sites
-     * @param forgottenProven the same of all jobs that the cluster state has forgotten
-     * @param pieces by the id of their client; empty when a catalog does not answer
-     * @param heard what this node knows of clients beside the cluster state
+     * @param isProtected whether a job's backup may be shown as at both sites
+     * @param evictedProtected whether that holds for all jobs evicted from the cluster state
+     * @param backupsByClient keyed by client id; empty if a catalog is unreachable
+     * @param clientFacts what this node knows of clients beyond the cluster state
      */
     RestorePointFinder(
             StateQueries record,
@@ -118,7 +118,7 @@ final class RestorePointFinder {
                                 - made(client.id())
                                         .filter(job -> !job.isExpired() && isAtBoth(job))
                                         .count();
-        // What is newer than the newest good backup lacks something, and is no point to go back to.
+        // Backups after the newest good one are incomplete, and do not count as restore points.
         List<JobRecord> later =
                 newest.stream()
                         .flatMap(good ->
@@ -161,13 +161,13 @@ final class RestorePointFinder {
                 silent.map(Site::word).orElse(null));
     }
 
-    /** The jobs of a client that have made a piece, newest first. */
+    /** Returns the client's jobs that produced a backup, newest first, excluding imports. */
     private Stream<JobRecord> made(UUID client) {
         return record.state().jobsOf(client).stream()
                 .filter(job -> job.row().isPresent() && !job.isImport());
     }
 
-    /** @param began when the newest good backup did, which may be forgotten, expired or lost since */
+    /** @param began the start of the newest good backup, which may since have been evicted, expired or lost */
     private Optional<Point> newest(UUID client, long began, Optional<ClientPieces> listed) {
         if (made(client).noneMatch(job -> job.openedMicros() == began)) {
             return listed.isEmpty()
