@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Checks a data piece without any key: every frame below its PIECE frame is there, by the clear
- * headers, and its sealed bytes hash to what was stored. Each frame is pinned before it is read.
+ * Verifies a backup without its key: every frame reachable from its PIECE frame through the plaintext headers must exist and
+ * match its hash. Each frame is pinned before it is read.
  */
 final class FrameIntegrityCheck {
     private static final int MAX_PROBLEMS = 20;
@@ -34,8 +34,11 @@ final class FrameIntegrityCheck {
     }
 
     /**
-     * What was found. {@code frames} were right; the problems name the others, at most 20. Not {@code
-     * whole} when time ran out before all were read.
+     * The outcome of a check.
+     *
+     * @param frames the number of intact frames
+     * @param whole false if time ran out before all frames were read
+     * @param problems the missing or damaged frames, at most 20
      */
     record Result(long frames, long bytes, boolean whole, List<String> problems) {
         Result {
@@ -51,7 +54,7 @@ final class FrameIntegrityCheck {
         return new Result(check.frames, check.bytes, whole, check.problems);
     }
 
-    /** Memory is two bits for each frame of the store. */
+    /** Visits all frames, using two bits of memory per frame in the store. Returns false if the deadline passes. */
     private boolean walk(ChunkId pieceHeader, long deadlineNanos)
             throws IOException, InterruptedException {
         BitSet seen = new BitSet();
@@ -70,7 +73,7 @@ final class FrameIntegrityCheck {
                     add(child, seen, waiting);
                 }
             }
-            // Chunks of the pool's other members: each is read as often as nodes name it.
+            // Chunks on other pool members are read once per reference, without deduplication.
             for (int i = 0; i < elsewhere.size() && problems.size() < MAX_PROBLEMS; i++) {
                 sandbox.requireGoingOn();
                 if (System.nanoTime() - deadlineNanos > 0) {
@@ -85,7 +88,7 @@ final class FrameIntegrityCheck {
         return true;
     }
 
-    /** @return its children; none when it is not whole */
+    /** Verifies a frame and returns its children, or none if it is missing or corrupt. */
     private List<ChunkId> read(ChunkId id) throws IOException {
         try {
             byte[] frame = view.read(id);

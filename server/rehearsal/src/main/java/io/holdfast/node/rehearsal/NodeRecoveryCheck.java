@@ -27,7 +27,7 @@ import java.util.Optional;
 final class NodeRecoveryCheck {
     private NodeRecoveryCheck() {}
 
-    /** Tells the run what is wrong, and one step. */
+    /** Runs the check, and adds its findings and one step to the run. */
     static void play(NodeConfig node, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         try {
@@ -65,7 +65,11 @@ final class NodeRecoveryCheck {
                 "MBR, the store's cluster state of " + copy.get().written() + ", " + rows);
     }
 
-    /** Tells the run when the store, by this copy of the cluster state, gives less than the catalog has. @return what it gives, for display */
+    /**
+     * Reports a problem if a rebuild from the store and this state copy would list fewer backups than the catalog.
+     *
+     * @return a summary for display
+     */
     static String rows(ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         CatalogRowBuilder rows = new CatalogRowBuilder(copy);

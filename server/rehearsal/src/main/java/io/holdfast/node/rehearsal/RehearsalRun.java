@@ -64,18 +64,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One rehearsal in an open {@link RehearsalSandbox}: mode switch, rewriting, first write, sample restores, and what was measured.
- * What goes wrong is a finding, not an exception, but for an interruption. Not thread-safe.
+ * Failed checks are recorded as findings; an interruption is thrown. Not thread-safe.
  */
 final class RehearsalRun {
     private static final Logger LOG = LoggerFactory.getLogger(RehearsalRun.class);
     private static final Duration HELLO = Duration.ofSeconds(3);
 
-    /** Samples end by then: the command that waits for the report gives up after half an hour. */
+    /** Sampling stops after this time, because the command that waits for the report gives up after 30 minutes. */
     private static final Duration LIMIT = Duration.ofMinutes(25);
 
     private static final int MAX_FINDINGS = 100;
 
-    /** Most problems that are kept of one sample, and of all: a report has a largest size. */
+    /** With {@link #MAX_ALL_PROBLEMS}, bounds the size of the report. */
     private static final int MAX_SAMPLE_PROBLEMS = 20;
 
     private static final int MAX_ALL_PROBLEMS = 300;
@@ -141,7 +141,7 @@ final class RehearsalRun {
         return LIMIT.minusNanos(System.nanoTime() - startNanos);
     }
 
-    /** Half of what is left, for one sample: an agent that hangs leaves time for the others. */
+    /** Allows one sample half of the remaining time, so that a hung agent leaves time for the others. */
     private Duration share() {
         return left().dividedBy(2);
     }
@@ -150,12 +150,12 @@ final class RehearsalRun {
         return (System.nanoTime() - commandNanos) / 1_000_000;
     }
 
-    // ---------------------------------------------------------------- the play
+    // ---------------------------------------------------------------- steps
 
     /**
-     * Plays it through.
+     * Runs all steps of the rehearsal.
      *
-     * @param production the node's own catalog, asked about rows that the copy lacks
+     * @param production the node's live catalog, queried for rows that the sandbox's copy lacks
      */
     void play(RehearsalSandbox sandbox, CatalogDatabase production)
             throws IOException, CatalogException, InterruptedException {
@@ -217,7 +217,7 @@ final class RehearsalRun {
         }
     }
 
-    /** Whether this site has let a job's piece go, while the other one keeps it. */
+    /** Whether the job's backup has expired at this site while the other site keeps it. */
     private boolean hasExpiredHere(ClusterState state, JobRecord job) {
         return JobPlanner.pieceOf(job.job())
                 .flatMap(state::keeper)
@@ -225,7 +225,7 @@ final class RehearsalRun {
                 .isPresent();
     }
 
-    /** Asks every agent that this site would use whether it is there; all at once. */
+    /** Probes, in parallel, every agent that this site would use. */
     private void greet(RehearsalSandbox sandbox, StateQueries lookup, RequestContext context)
             throws InterruptedException {
         Map<UUID, Endpoint> asked = new HashMap<>();
@@ -241,7 +241,7 @@ final class RehearsalRun {
             own.add(client.id());
             asked.put(client.id(), client.view().address());
         }
-        // No sample is restored on a laptop.
+        // No sample is restored on a roaming client.
         lookup.clients().stream()
                 .filter(client -> client.view().roaming() && client.view().isAtNeitherSite())
                 .forEach(client -> own.add(client.id()));
@@ -346,7 +346,7 @@ final class RehearsalRun {
         }
     }
 
-    /** Whether an order for a backup can be made: device, catalog and dedup domain are there. */
+    /** Whether the client's device, catalog and dedup domain exist. Records a problem if not. */
     private boolean orderable(StateQueries lookup, Client client) {
         try {
             var _ = lookup.key(client);
@@ -363,7 +363,7 @@ final class RehearsalRun {
         }
     }
 
-    /** The catalog rows of pieces that the cluster state shows as protected; one that is not there is named. */
+    /** Returns the catalog rows of protected backups, and records a problem for each that is missing here. */
     private List<CatalogRow> restorable(
             RehearsalSandbox sandbox, CatalogDatabase production, List<JobRecord> jobs)
             throws IOException, CatalogException, InterruptedException {
@@ -397,7 +397,10 @@ final class RehearsalRun {
         return production.get(piece).filter(p -> p.forgotten().isPresent()).isPresent();
     }
 
-    /** Each client's default backup, critical ones first; then the newest of the others. None that an attacker may have made. */
+    /**
+     * Picks each client's default backup, critical clients first, then the newest other backups. Skips any that a since revoked
+     * client may have made.
+     */
     private List<CatalogRow> chosen(StateQueries lookup, List<CatalogRow> rows) {
         BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
         List<CatalogRow> newest =
@@ -464,7 +467,7 @@ final class RehearsalRun {
         return framed(sandbox, row);
     }
 
-    /** The agent that can open a piece, if it answers: its own client's. */
+    /** Returns the clients whose reachable agent can decrypt the backup: at most the backup's own client. */
     private List<Client> holders(StateQueries lookup, CatalogRow row) {
         return lookup.clients().stream()
                 .filter(c -> answering.containsKey(c.id()))
@@ -568,7 +571,7 @@ final class RehearsalRun {
                 databases);
     }
 
-    /** Adds what is wrong with a sample to the problems; returns what its own part of the report says. */
+    /** Records a sample's problems, and returns the truncated list for its section of the report. */
     private List<String> found(CatalogRow row, List<String> wrong) {
         int most = Math.clamp(MAX_ALL_PROBLEMS / Math.max(1, pieces), 1, MAX_SAMPLE_PROBLEMS);
         List<String> kept = wrong.stream().limit(most).map(AgentReportTruncator::line).toList();
@@ -626,7 +629,7 @@ final class RehearsalRun {
 
     // ---------------------------------------------------------------- the report
 
-    /** The report as it stands. */
+    /** Builds the report from the results so far. */
     public RehearsalView view(Epoch productionEpoch, boolean untouched) {
         return new RehearsalView(
                 id,

@@ -46,10 +46,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs rehearsals on this node, one at a time: opens a {@link RehearsalSandbox} while replication continues, runs a failover in it,
- * always removes it, and stores the report. Production's control files are compared byte for byte before and after.
+ * always removes it, and stores the report. Production's control files are compared by hash before and after.
  *
- * <p>A collector must not sweep a store while {@link #isUnderWay}: what samples need is pinned as it
- * is found, and a pin begins where a sweep could already be on its way.
+ * <p>GC must not sweep the store while {@link #isRunning}: frames are pinned only as they are found, which may be too late.
  */
 public final class RehearsalRunner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RehearsalRunner.class);
@@ -72,7 +71,7 @@ public final class RehearsalRunner implements AutoCloseable {
     private @Nullable RehearsalSandbox open;
     private boolean closed;
 
-    /** With the node's parts, which stay its own. What a node that died left behind is removed. */
+    /** Removes any sandbox left by a crash. The node keeps ownership of the components passed in. */
     public RehearsalRunner(
             NodeConfig config,
             RaftHost raft,
@@ -108,16 +107,16 @@ public final class RehearsalRunner implements AutoCloseable {
         return site.state().role() == SiteRole.STANDBY && store.isPresent() && catalog.isPresent();
     }
 
-    /** Whether a sandbox reads the node's store. */
+    /** Whether a rehearsal is in progress, and may be reading the node's store. */
     public synchronized boolean isUnderWay() {
         return running;
     }
 
     /**
-     * Rehearses.
+     * Runs a rehearsal and stores its report.
      *
-     * @param id of the report
-     * @param put writes a resource into the resource DB, wherever that is
+     * @param id the report's id
+     * @param resourceWriter writes a resource through the leader
      */
     public RehearsalView run(
             UUID id, Requests.Rehearsal request, Function<ResourceView, ResourceView> put) {
@@ -252,7 +251,7 @@ public final class RehearsalRunner implements AutoCloseable {
         return run.view(guard.max(), after.equals(before));
     }
 
-    /** What production decides by on this disk: promise, role, whom it promised, its lineages. */
+    /** Summarizes production's control state on this node: promise, role, the node it was promised to, and lineages. */
     private Map<String, String> fingerprint() {
         Map<String, String> print = new TreeMap<>();
         for (String name : new String[] {"promise", "role.json", "site/promised-to"}) {
@@ -280,7 +279,7 @@ public final class RehearsalRunner implements AutoCloseable {
         return print;
     }
 
-    /** The report goes into the resource DB; where that does not answer, into a file here. */
+    /** Saves the report as a resource, or in a local file if that fails. */
     private RehearsalView store(RehearsalView view, Function<ResourceView, ResourceView> put) {
         RehearsalResource resource =
                 new RehearsalResource(
@@ -289,7 +288,8 @@ public final class RehearsalRunner implements AutoCloseable {
                         ApiJson.print(view),
                         RehearsalText.of(view));
         try {
-            // On this node's own behalf: the request itself may have been sent on to it.
+            // Write as this node, because the caller's request may already have been forwarded
+            // once.
             var _ =
                     ScopedValue.where(Caller.CURRENT, new Caller("node", config.node(), null))
                             .call(() ->

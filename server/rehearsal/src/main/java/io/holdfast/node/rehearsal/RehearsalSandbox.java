@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * certificate of role {@code rehearsal} and the namespace DRILL. Closing it removes everything.
  *
  * <table>
- * <caption>Production's things and the sandbox's</caption>
+ * <caption>Sandbox counterparts of production state</caption>
  * <tr><th>production</th><th>sandbox</th></tr>
  * <tr><td>log and state of the lineage</td><td>one read of both (a {@link LogTail}), in a file</td></tr>
  * <tr><td>promise</td><td>an {@link EpochGuard} of its own, which begins where production's stands</td></tr>
@@ -57,7 +57,7 @@ import org.slf4j.LoggerFactory;
 final class RehearsalSandbox implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RehearsalSandbox.class);
 
-    /** Below the range of ports that outgoing connections take, so that none takes ours meanwhile. */
+    /** Below the ephemeral port range, so that no outgoing connection takes the chosen port before it is bound. */
     private static final int FIRST_PORT = 20_000;
 
     private static final int PORTS = 12_000;
@@ -77,14 +77,14 @@ final class RehearsalSandbox implements AutoCloseable {
     private volatile boolean stopped;
 
     /**
-     * What a sandbox is made from. Read, never written.
+     * The production components that a sandbox is built from. They are only read.
      *
-     * @param node this node
+     * @param node this node's id
      * @param host where the sandbox listens
-     * @param tls of role {@code rehearsal}
-     * @param lineage production's, open here
-     * @param promise production's
-     * @param devices that the node's storage owns
+     * @param tls the identity with role {@code rehearsal}
+     * @param lineage the production lineage, which is open on this node
+     * @param promise the highest epoch that production has promised
+     * @param devices the devices that the node's storage owns
      */
     public record Production(
             String node,
@@ -194,7 +194,7 @@ final class RehearsalSandbox implements AutoCloseable {
         return view;
     }
 
-    /** Whom it dials, as a rehearsal. */
+    /** Returns the outgoing channels, which use the rehearsal identity. */
     ChannelCache channels() {
         return channels;
     }
@@ -220,7 +220,7 @@ final class RehearsalSandbox implements AutoCloseable {
         return production.tls().identity().cluster();
     }
 
-    /** Where a site takes over in it. */
+    /** Returns the parts of this sandbox that a failover needs. */
     SandboxFailover.Environment place() {
         return new SandboxFailover.Environment(
                 node(),
@@ -234,14 +234,14 @@ final class RehearsalSandbox implements AutoCloseable {
                 });
     }
 
-    /** The PIECE frames of the store, without a list of all its frames. */
+    /** Returns the store's PIECE frames without listing all of its frames. */
     List<ChunkStore.TailEntry> pieces() throws IOException {
         return production.store().pieces();
     }
 
     /**
-     * Asks whoever works in it to stop, and cuts what they wait for. Never an interruption: that would
-     * close production's files under the reader.
+     * Asks the rehearsal to stop, and aborts its pending calls. Does not interrupt threads, since that would close production's
+     * file channels.
      */
     public void stop() {
         stopped = true;
@@ -255,7 +255,7 @@ final class RehearsalSandbox implements AutoCloseable {
         }
     }
 
-    /** Ends everything and removes the folder. */
+    /** Closes all components and deletes the folder. */
     @Override
     public void close() {
         for (AutoCloseable part : parts.reversed()) {
@@ -273,7 +273,7 @@ final class RehearsalSandbox implements AutoCloseable {
         }
     }
 
-    /** Removes a folder, where there is one: also what a node that died left behind. */
+    /** Deletes a sandbox folder if it exists, including one left by a crash. */
     public static void remove(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return;

@@ -33,9 +33,9 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
- * Promotes a site in a {@link RehearsalSandbox}: the same {@link SiteStateMachine} as production's, with this node as the only
- * member of its site and nobody to hear at the other one, as an operator would force it in any profile (P2). Its effects touch the
- * sandbox alone. Not thread-safe.
+ * Promotes a site in a {@link RehearsalSandbox} using production's {@link SiteStateMachine}. This node is its site's only
+ * member and the other site is unreachable, as in a manual failover without a witness (P2). Effects touch only the sandbox. Not
+ * thread-safe.
  */
 final class SandboxFailover {
     private static final String REASON = "rehearsal";
@@ -47,7 +47,7 @@ final class SandboxFailover {
     private final UUID lineage = UUID.randomUUID();
     private SiteState state;
 
-    /** What it needs of a sandbox. */
+    /** The parts of a sandbox that a failover needs. */
     record Environment(
             String node,
             Path folder,
@@ -56,15 +56,19 @@ final class SandboxFailover {
             RaftHost raft,
             Health health) {}
 
-    /** Whether a sandbox goes on. */
+    /** Reports whether the sandbox is still working. */
     interface Health {
-        /** Why its Raft server gave up; empty while it works. @throws InterruptedException when it is stopped */
+        /**
+         * Returns why the sandbox's Raft server failed, or an empty string.
+         *
+         * @throws InterruptedException if the sandbox was stopped
+         */
         String broken() throws InterruptedException;
     }
 
     /**
-     * @param config production's, for its times
-     * @param steps told what was done, and what came out of it
+     * @param config production's configuration, used for its timeouts
+     * @param stepListener receives the name and result of each step
      */
     SandboxFailover(
             Environment sandbox, SiteStateMachineConfig config, BiConsumer<String, String> steps) {
@@ -83,17 +87,17 @@ final class SandboxFailover {
                                 config.attemptMillis()));
     }
 
-    /** The random lineage that is opened. */
+    /** Returns the random id of the sandbox's lineage. */
     UUID lineage() {
         return lineage;
     }
 
     /**
-     * Takes over.
+     * Makes the sandbox's site active.
      *
      * @param now a number that no earlier start used
      * @return the state in the new epoch
-     * @throws IOException what went wrong, as a failover would have met it
+     * @throws IOException for an error that a real failover would also hit
      */
     ClusterState promote(Epoch epoch, long now) throws IOException, InterruptedException {
         events.add(new SiteEvent.Booted(SiteRole.STANDBY, epoch, sandbox.guard().max(), "", now));
@@ -115,7 +119,7 @@ final class SandboxFailover {
         return sandbox.raft().state(lineage);
     }
 
-    /** A write in the new epoch, as an operator's would be. */
+    /** Commits a command in the new epoch, like an operator's write. */
     CommittedWrite write(StateCommand command) throws IOException {
         CommittedWrite written =
                 RaftHost.await(
@@ -165,11 +169,10 @@ final class SandboxFailover {
                     SiteEffect.StartServices _,
                     SiteEffect.AllowUnprotectedAcks _,
                     SiteEffect.Ignore _ -> {
-                // No acknowledgement leaves a sandbox, no other lineage is open in it, the seed
-                // goes
-                // with the change of epoch, and no schedule or agent is served.
+                // Nothing to do: a sandbox sends no acknowledgements, has no other lineage, is
+                // seeded by the epoch change, and serves no schedule or agent.
             }
-            default -> throw new IOException("A rehearsal has nobody for " + effect + " to reach");
+            default -> throw new IOException("A rehearsal cannot perform " + effect);
         }
     }
 

@@ -28,13 +28,13 @@ public final class StandaloneSandbox {
     private StandaloneSandbox() {}
 
     /**
-     * Takes over from a record, and commits a write.
+     * Runs a failover from the given cluster state, and commits a write.
      *
-     * @param folder for its files; the caller removes it
-     * @param promise above which, and at whose site
-     * @param tls of role {@code rehearsal}, named after a node of that site
+     * @param folder holds the sandbox's files; the caller removes it
+     * @param promise the epoch to exceed; its site becomes active
+     * @param tls an identity with role {@code rehearsal}, named after a node of that site
      * @return the sandbox's epoch
-     * @throws IOException what a recovered node would have met
+     * @throws IOException for an error that a recovered node would also hit
      */
     public static Epoch takeOver(
             Path folder,
