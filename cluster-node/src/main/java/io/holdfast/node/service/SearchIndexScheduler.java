@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Schedules the indexing of new backups ahead of searches: one idle client at a time, some minutes after its backup. An agent that
- * misses its turn catches up at its next backup or search. Run by the leader, in one thread; it scans the jobs once per {@link #QUIET}.
+ * misses its turn catches up at its next backup or search. One leader thread scans the jobs once per {@link #QUIET}.
  */
 public final class SearchIndexScheduler implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(SearchIndexScheduler.class);
