@@ -14,10 +14,10 @@ import java.util.stream.Collectors;
  * few lines of each further report are kept, until the cluster state has dropped its older jobs. Pure.
  */
 final class AgentReportQuota {
-    /** Of all jobs of a client, in characters; those of a usual one have next to none. */
+    /** The limit for all jobs of one client together. A typical client uses almost none of it. */
     static final int MOST_CHARS = 4 << 20;
 
-    /** For the log of a job of which something was left out. */
+    /** Added to the log of a job whose report was truncated. */
     static final String CUT =
             "This client's agent has exceeded its report quota, so this report is truncated";
 
@@ -39,7 +39,7 @@ final class AgentReportQuota {
         return chars;
     }
 
-    /** What is kept of {@link MissingSourceDetector#fields} beyond the share. A backup that lacks something still does. */
+    /** Truncates {@link MissingSourceDetector#fields} for a client over its quota. An incomplete backup stays marked as such. */
     static Map<String, String> few(JobRecord job, Map<String, String> fields) {
         Map<String, String> few = new TreeMap<>(fields);
         few.replaceAll((field, lines) -> {

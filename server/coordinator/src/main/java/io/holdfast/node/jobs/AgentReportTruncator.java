@@ -21,21 +21,21 @@ public final class AgentReportTruncator {
     /** Longest text of a message, in characters. */
     static final int MAX_CHARS = 4_000;
 
-    /** Longest line of a report that many agents have a part in, in characters. */
+    /** The maximum length of one agent's line in a report that covers many agents. */
     static final int MAX_LINE_CHARS = 300;
 
-    /** Most bytes or files: sums of some thousand of them are still numbers. */
+    /** Caps byte and file counts, so that a sum of thousands of them cannot overflow. */
     static final long MAX_COUNT = 1L << 50;
 
-    /** The cluster state keeps these two with each job. */
+    /** Small, because the cluster state stores the methods and the agent's version with every job. */
     private static final int MAX_METHODS_CHARS = 150;
 
     private static final int MAX_VERSION_CHARS = 20;
 
-    /** As many as an agent tells of. */
+    /** Matches the number of mount points that an agent reports at most. */
     private static final int MAX_MOUNTED = 200;
 
-    /** Before what stands among the server's own words, and may come with a command to run. */
+    /** Marks an agent's text, which appears among the server's messages and could suggest a command to run. */
     private static final String SAYS = "Its agent says: ";
 
     private AgentReportTruncator() {}
@@ -55,7 +55,7 @@ public final class AgentReportTruncator {
         };
     }
 
-    /** Why no connection was made, if that is what a {@link #refusal} was about. */
+    /** Returns why connecting failed, if the result of {@link #wrapError} is a connection failure. */
     static Optional<String> connectFailure(RemoteException refusal) {
         return refusal.getCause() instanceof StatusRuntimeException answer
                         && RpcErrors.of(answer) instanceof RemoteException.Unavailable gone
@@ -64,17 +64,16 @@ public final class AgentReportTruncator {
                 : Optional.empty();
     }
 
-    /** What a connection says, if it was not the agent after all. */
+    /** Describes a transport error. The text is quoted because the agent may have supplied it. */
     private static String unheard(RemoteException said) {
         return "No answer from its agent: \"" + line(said.getMessage()).replace('"', '\'') + '"';
     }
 
-    /** A line about no file could be the server's own. */
+    /** Truncates a log line. A line without a path gets a prefix, or it could pass for a server message. */
     static LogLine brief(LogLine line) {
         return brief(line, SAYS);
     }
 
-    /** @param speaker goes before the message */
     static LogLine brief(LogLine line, String speaker) {
         String message = brief(line.getMessage());
         return line.toBuilder()
@@ -93,7 +92,7 @@ public final class AgentReportTruncator {
                 .setBytesStored(count(progress.getBytesStored()))
                 .setPhase(
                         progress.getPhase().startsWith(JobView.Progress.WAITS)
-                                ? "" // only a node says so
+                                ? "" // only a node may report this phase
                                 : brief(progress.getPhase()))
                 .build();
     }
@@ -102,11 +101,10 @@ public final class AgentReportTruncator {
         return brief(outcome, SAYS);
     }
 
-    /** @param speaker goes before the message */
     static Outcome brief(Outcome outcome, String speaker) {
         String message = brief(outcome.getMessage());
         Outcome.Builder brief = outcome.toBuilder().clearSourceFiles().clearImported();
-        // As many as a client may have sources.
+        // One count per source.
         outcome.getSourceFilesList().stream()
                 .limit(ClientResource.MOST_SOURCES)
                 .map(files -> Math.clamp(files, -2, MAX_COUNT))
@@ -149,7 +147,7 @@ public final class AgentReportTruncator {
                 .toList();
     }
 
-    /** Above what any disk holds nothing is counted; an unsigned number may come as a negative one. */
+    /** Clamps a count to {@link #MAX_COUNT}. A negative value is an unsigned number that has overflowed. */
     public static long count(long number) {
         return number < 0 ? MAX_COUNT : Math.min(number, MAX_COUNT);
     }
@@ -158,17 +156,17 @@ public final class AgentReportTruncator {
         return brief(text, MAX_CHARS);
     }
 
-    /** One line that says whose it is. */
+    /** Returns the text as one quoted line, attributed to the agent. */
     public static String quoted(@Nullable String text) {
         return SAYS + '"' + line(text).replace('"', '\'') + '"';
     }
 
-    /** One line of a report; without control characters, which JSON writes six times as long. */
+    /** Returns the text as one short line without control characters, which take six times the space in JSON. */
     public static String line(@Nullable String text) {
         return brief(String.valueOf(text), MAX_LINE_CHARS);
     }
 
-    /** In one line: what begins another is read as the server's own word, with a command to run. */
+    /** Truncates to a single line: a second line could pass for a server message that suggests a command. */
     private static String brief(String text, int most) {
         if (text.length() <= most) {
             return LogSanitizer.of(text);

@@ -7,15 +7,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's timeouts for the agent of one job: to stop when asked, and to report at all. An
- * agent tells its progress every 30 s, also where there is none. Times are of {@link System#nanoTime}.
- * Thread-safe.
+ * The leader's timeouts for the agent of one job: to stop when asked, and to report at all. An agent reports every 30 s, even
+ * without progress. Times come from {@link System#nanoTime}. Thread-safe.
  */
 final class AgentTimeouts {
-    /** A job that was asked to stop has ended by then, or ends without its agent; less than a move waits. */
+    /** After this time, a job that was asked to stop is ended without its agent. Shorter than a switchover's wait for jobs. */
     static final Duration STOP = Duration.ofSeconds(25);
 
-    /** An agent that is ordered a job and has said nothing for so long has lost it. */
+    /** An agent that has not reported for this long is assumed to have lost the job. */
     static final Duration SILENCE = Duration.ofMinutes(10);
 
     private long heard;
@@ -28,25 +27,25 @@ final class AgentTimeouts {
     }
 
     /**
-     * How a job ends without its agent.
+     * The outcome of a job whose agent has timed out.
      *
      * @param state CANCELLED, CHECKPOINTED or FAILED
-     * @param why for people
+     * @param message shown to users
      */
     record Verdict(JobState state, String why) {}
 
-    /** The agent said something, or is called now. */
+    /** Restarts the silence timeout, because the agent has reported or is being called. */
     synchronized void heard(long now) {
         heard = now;
         onTheLine = true;
     }
 
-    /** Nobody listens to the agent: its silence is no news. */
+    /** Suspends the silence timeout while there is no connection to the agent. */
     synchronized void hungUp() {
         onTheLine = false;
     }
 
-    /** It was asked to stop the job. The first time counts; a cancellation wins over a checkpoint. */
+    /** Starts the stop timeout at the first request. A cancellation overrides a checkpoint. */
     synchronized void asked(CancelRequest.Reason why, long now) {
         if (reason == null) {
             asked = now;
@@ -56,17 +55,15 @@ final class AgentTimeouts {
         }
     }
 
-    /** Whether the agent was asked to stop the job. */
     synchronized boolean wasAsked() {
         return reason != null;
     }
 
-    /** Why it was asked; empty when it was not. */
     synchronized Optional<CancelRequest.Reason> reason() {
         return Optional.ofNullable(reason);
     }
 
-    /** How the job ends now without its agent; empty while that has time. */
+    /** Returns the job's outcome if a timeout has expired. */
     synchronized Optional<Verdict> verdict(long now) {
         if (reason != null && now - asked > STOP.toNanos()) {
             return Optional.of(

@@ -11,25 +11,25 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Decides which of the waiting backups may start now. Pure.
+ * Decides which waiting backups may start now. A <i>lane</i> is a shared resource with a concurrency limit. Pure.
  *
  * <ol>
- *   <li>A backup begins only while each of its lanes has fewer than its limit. One backup in each lane does not count once its client is
- *       <i>overdue</i>: a compromised agent would never end it, or begin repeatedly.
- *   <li>Critical clients go first. One that a full lane holds up keeps a place in all its lanes, or others would take those in turn.
- *   <li>Then the owner with the fewest backups running; of equal ones, the one who was served longest ago.
- *   <li>Then the client whose last turn is the oldest: a client skipped last night runs tonight.
+ * <li>A backup starts only while all its lanes are below their limits. In each lane, one backup of an <i>overdue</i> client is
+ *     not counted: a compromised agent could run forever, or start repeatedly.
+ * <li>Critical clients go first. If a full lane blocks one, a slot is reserved in all its lanes, so that it cannot starve.
+ * <li>Then the owner with the fewest running backups; on a tie, the least recently served.
+ * <li>Then the client whose last backup started longest ago: a client skipped last night runs tonight.
  * </ol>
  *
- * <p>Each start costs one pass over those that wait.
+ * <p>Each start costs one pass over the waiting backups.
  */
 final class BackupAdmission {
     /**
-     * A backup, in progress or waiting.
+     * A running or waiting backup.
      *
-     * @param turnMicros when the client's last backup began, good or not; 0 for never
-     * @param lanes what it takes a place in, such as its network, each with the most backups that its schedule allows there
-     * @param overdue of one in progress: whether its client has had its share of the time
+     * @param lastStartMicros when the client's last backup started, whatever its outcome; 0 for never
+     * @param lanes the shared resources that it uses, such as its network, each with the schedule's concurrency limit
+     * @param overdue for a running backup, whether its client has used up its share of time
      */
     record Backup(
             UUID client,
@@ -65,11 +65,11 @@ final class BackupAdmission {
     }
 
     /**
-     * Those that begin, in their order.
+     * Returns the backups to start, in order.
      *
-     * @param served for each owner, a number that is higher the later a backup of theirs began
-     * @param places the most that may begin
-     * @param free the most that may begin in some of the lanes, whatever runs there
+     * @param servedOrder per owner, a number that is higher the more recently one of its backups started
+     * @param maxStarts how many backups may start in total
+     * @param freeSlotsByLane for some lanes, how many backups may start there, regardless of those running
      */
     static List<Backup> next(
             List<Backup> waiting,
@@ -126,7 +126,7 @@ final class BackupAdmission {
                 });
     }
 
-    /** Lanes are looked at only for one that would go before the best so far: thousands may wait. */
+    /** Checks lanes only for a backup that ranks before the best so far, because thousands may be waiting. */
     private Optional<Backup> first(
             List<Backup> among, Comparator<Backup> order, Map<String, Integer> kept) {
         Backup first = null;
@@ -138,7 +138,7 @@ final class BackupAdmission {
         return Optional.ofNullable(first);
     }
 
-    /** @param kept lower limits of some lanes */
+    /** @param reducedLimits the limits of lanes in which a slot is reserved for a critical client */
     private boolean fits(Backup backup, Map<String, Integer> kept) {
         for (Map.Entry<String, Integer> lane : backup.lanes().entrySet()) {
             int most =
@@ -151,7 +151,7 @@ final class BackupAdmission {
         return true;
     }
 
-    /** The network of a host: the /24 of an IPv4 address, the /64 of an IPv6 one, and of a name all but its first label. */
+    /** Returns a host's network: the /24 of an IPv4 address, the /64 of an IPv6 address, or the parent domain of a name. */
     static String network(String host) {
         if (host.contains(":")) {
             return HexFormat.of()

@@ -26,7 +26,7 @@ public final class BackupResumer {
     private final BiConsumer<StateQueries, Client> mayBegin;
     private final Map<UUID, String> told = new ConcurrentHashMap<>();
 
-    /** @param mayBegin throws an ApiException where the ack policy forbids a client's backup now */
+    /** @param ackPolicyCheck throws an ApiException if the ack policy currently forbids a client's backup */
     public BackupResumer(
             ClusterStateStore log, JobRunner jobs, BiConsumer<StateQueries, Client> mayBegin) {
         this.log = log;
@@ -34,7 +34,7 @@ public final class BackupResumer {
         this.mayBegin = mayBegin;
     }
 
-    /** Opens those that are due, and follows whatever was opened without this node knowing it. */
+    /** Resumes the backups that are due, ends timed-out jobs, and follows open jobs that this node does not track yet. */
     public void round() {
         jobs.followAll();
         jobs.endOverdue(System.nanoTime());

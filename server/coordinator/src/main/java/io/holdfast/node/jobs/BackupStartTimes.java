@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes when each client's backup is due, for one cluster state and one moment. Pure; not thread-safe.
  *
- * <p>In a window, a critical client's turn comes when it opens. Any other has a fixed moment in the first three quarters, made
- * of its id: the same each night, whoever else is added. The last quarter is for those that limits have held back.
+ * <p>A critical client is due when the backup window opens. Any other client is due at a fixed offset in the first three
+ * quarters of the window, derived from its id, so adding clients does not move it. The last quarter is left for backups delayed
+ * by limits.
  */
 public final class BackupStartTimes {
     private final StateQueries lookup;
@@ -28,15 +29,14 @@ public final class BackupStartTimes {
     private final Map<String, Optional<Plan>> plans = new HashMap<>();
     private final Map<List<?>, Optional<Instant>> starts = new HashMap<>();
 
-    /** The id from which on the cluster state has all jobs, where it has forgotten some. */
+    /** The cluster state has all jobs from this id on. Empty if it has dropped none. */
     private final Optional<UUID> keptFrom;
 
     private @Nullable Long lastActiveMicros;
 
-    /** A group's schedule, and the window that is open now: when it has opened. */
+    /** A group's schedule, the start of its currently open window, and its next start. */
     private record Plan(ScheduleResource schedule, Optional<Instant> open, Instant next) {}
 
-    /** As of a moment. */
     public BackupStartTimes(StateQueries lookup, Instant now) {
         this.lookup = lookup;
         this.now = now;
@@ -64,29 +64,27 @@ public final class BackupStartTimes {
                 _ -> JobScheduler.newest(schedule, Instant.EPOCH, until));
     }
 
-    /** The newest start of a client's schedule. */
     Optional<Instant> newest(Client client) {
         return plan(client).flatMap(plan -> newest(plan.schedule(), now));
     }
 
-    /** When the window of a client opened, while it is open. */
     Optional<Instant> open(Client client) {
         return plan(client).flatMap(Plan::open);
     }
 
-    /** The opening of a window that is open, and in which the client has not had its turn. */
+    /** Returns the start of the open window, if the client's backup has not been started in it yet. */
     Optional<Instant> owed(Client client) {
         return open(client)
                 .filter(opened -> opened.isAfter(added(client)) && !wasStarted(client, opened));
     }
 
-    /** When a client was added, as its id says. */
+    /** Returns when a client was added, taken from the timestamp in its id. */
     static Instant added(Client client) {
         return Instant.ofEpochMilli(
                 client.id().version() == 7 ? Uuid7.epochMillis(client.id()) : 0);
     }
 
-    /** Whether a start has its job. Where the cluster state may have forgotten that, a good backup since then says so. */
+    /** Whether a job was opened for a scheduled start. If that job may have been dropped, a good backup since the start counts. */
     boolean wasStarted(Client client, Instant start) {
         UUID job = JobScheduler.jobId(client.id(), start.toEpochMilli());
         return lookup.state().job(job).isPresent()
@@ -95,7 +93,7 @@ public final class BackupStartTimes {
                                 >= start.toEpochMilli() * 1000);
     }
 
-    /** The earliest moment of a client's backup for one start of its schedule. */
+    /** Returns the earliest time at which a client's backup may begin for one start of its schedule. */
     static Instant turn(ScheduleResource schedule, UUID client, boolean critical, Instant start) {
         if (schedule.window().isEmpty() || critical) {
             return start;
@@ -124,7 +122,7 @@ public final class BackupStartTimes {
                 .map(turn -> turn.isBefore(now) ? now : turn);
     }
 
-    /** The newest start, at least {@code late} ago, for which a client should have a backup: one that it still waits for does not count. */
+    /** Returns the latest start, at least {@code grace} ago, for which a client should have a backup and is no longer queued. */
     public Optional<Instant> judged(Client client, Duration late) {
         return plan(client)
                 .flatMap(plan ->
@@ -146,7 +144,7 @@ public final class BackupStartTimes {
         return mayWait && !wasStarted(client, start);
     }
 
-    /** When a scheduled backup ended last; while one is open, never. */
+    /** Returns when the last scheduled backup ended, or {@code Long.MAX_VALUE} while one is running. */
     private long lastActiveMicros() {
         if (lastActiveMicros == null) {
             lastActiveMicros =
@@ -161,7 +159,10 @@ public final class BackupStartTimes {
         return lastActiveMicros;
     }
 
-    /** From when on no backup begins for a start any more: its window has closed, or the next start has taken its place in the queue. */
+    /**
+     * Returns the deadline for beginning the backups of a start: when its window closes, or the next start replaces it in the
+     * queue.
+     */
     public static Instant over(StateQueries lookup, ScheduleResource schedule, Instant start) {
         if (schedule.window().isPresent()) {
             return closes(schedule, start);

@@ -27,7 +27,10 @@ final class BasePieceLookup {
 
     private BasePieceLookup() {}
 
-    /** The same ticket, with the client's newest pieces from the catalogs where the cluster state has no complete backup of it any more. Blocks. */
+    /**
+     * Adds the client's newest pieces from the catalogs to a ticket, if the cluster state has dropped all its good backups.
+     * Blocks.
+     */
     static TicketBody.Builder into(
             TicketBody.Builder ticket, StateQueries lookup, NodeRpcClients peers, UUID client) {
         ClusterState state = lookup.state();

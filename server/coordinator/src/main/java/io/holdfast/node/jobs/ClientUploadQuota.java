@@ -13,13 +13,16 @@ import java.util.Optional;
  * A client's upload quota for one {@link #PERIOD}, and its usage. Everything uploaded counts, including failed backups and data
  * already stored for another client, so the figure leaks nothing about others. Pure.
  *
- * @param sent by its backups that have ended
- * @param sinceMicros from when that is counted: later than the period's beginning where the cluster state has forgotten older jobs
+ * @param sent the bytes uploaded by its finished backups
+ * @param sinceMicros when the count begins; after the period's start if the cluster state has dropped older jobs
  */
 public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
     private static final Duration PERIOD = Duration.ofDays(30);
 
-    /** The client's own, or else its policy's; empty for none. A device has none: all its backups are small. */
+    /**
+     * Returns the client's quota in bytes, or else its policy's; empty if unlimited. Devices have none, as their backups are
+     * small.
+     */
     public static Optional<Long> limit(StateQueries lookup, Client client) {
         return client.view()
                 .rules()
@@ -28,7 +31,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
                 .filter(bytes -> bytes != PolicyResource.NO_QUOTA && !client.view().isDevice());
     }
 
-    /** As it stands at a time. */
+    /** Returns a client's quota and usage at the given time; empty if it has no quota. */
     public static Optional<ClientUploadQuota> of(
             StateQueries lookup, Client client, long nowMicros) {
         long since = nowMicros - PERIOD.toMillis() * 1000;
@@ -50,7 +53,11 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
                                         .orElse(since)));
     }
 
-    /** What the next backup may send. @throws ApiException when that is nothing */
+    /**
+     * Returns how many bytes the next backup may upload.
+     *
+     * @throws ApiException if the quota is used up
+     */
     long left(String client) {
         if (sent >= limit) {
             throw new ApiException(

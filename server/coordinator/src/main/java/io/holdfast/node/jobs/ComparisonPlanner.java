@@ -82,7 +82,7 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
         ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(List.copyOf(pieces))));
     }
 
-    /** Empty while the other machine's first backup since the takeover runs: it may have more than its last one. */
+    /** Ignores backups from before the takeover while a backup of the other machine runs, since that may hold newer data. */
     private List<ConfirmedBackups.Baseline> baselines(List<String> sources) {
         boolean otherRuns = OtherMachineBackups.isRunning(lookup.state(), backup.client());
         Site machine = JobMachine.of(backup, JobPlanner.clientOf(lookup, backup).view());

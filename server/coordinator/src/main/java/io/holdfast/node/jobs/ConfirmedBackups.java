@@ -55,7 +55,7 @@ final class ConfirmedBackups {
                         catalogs.recorded(CatalogFilter.all().ofClient(client))));
     }
 
-    /** The parts of a source whose last confirmed backup is not of this machine. */
+    /** Returns the parts of a source whose last confirmed backup came from the client's other machine. */
     List<Baseline> contesting(String source, Site machine) {
         return baselines(source).values().stream()
                 .filter(last -> !last.facts().isOf(machine))

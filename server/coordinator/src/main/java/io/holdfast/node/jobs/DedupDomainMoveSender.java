@@ -29,14 +29,17 @@ public final class DedupDomainMoveSender {
 
     private DedupDomainMoveSender() {}
 
-    /** Whether a client's move is kept from its agents. They never go back, so a DR site without the move could not back them up. */
+    /**
+     * Whether a move is withheld until DR has it. Agents cannot move back, so a DR site without the move could not back them
+     * up.
+     */
     public static boolean waitsForDr(ClusterState state, Resource client) {
         return DedupDomainMoveFields.isPending(client)
                 && state.epoch().site() == Site.LOCAL
                 && !state.hasOneSite();
     }
 
-    /** The client's newest move, if its agents may have it, and it leads to the domain that the client is recorded in. */
+    /** Returns the client's newest move, if it is not withheld and leads to the client's configured domain. */
     public static Optional<DomainMove> of(StateQueries lookup, Resource client) {
         return DedupDomainMoveFields.move(client)
                 .filter(_ -> !waitsForDr(lookup.state(), client))
@@ -48,7 +51,7 @@ public final class DedupDomainMoveSender {
                                                 DomainMoveOrderCrypto.terms(move).getDomain())));
     }
 
-    /** Why the agent that gave this answer to a move still has the old domain's key, and what to do; empty when it has moved. */
+    /** Returns an error with advice if the reply shows that the agent still has the old domain's key; empty if it has moved. */
     public static Optional<ApiException> failure(
             Resource client, Site site, DomainMove move, TellReply reply) {
         String enrol = "holdfast client enrol " + client.name() + " --site " + site.word();
@@ -59,7 +62,7 @@ public final class DedupDomainMoveSender {
                         + ClientResource.of(client).domainKey()
                         + ", and makes no backup: ";
         if (reply.getDomain().isEmpty()) {
-            // An agent of 0.2 does not tell its domain. It has the new one only if it was enrolled
+            // A 0.2 agent does not report its domain. It has the new one only if it was enrolled
             // after the move.
             return AgentPublicKey.of(client, site)
                     .flatMap(recorded -> DomainMoveOrderCrypto.slotFor(move, recorded.key()))
@@ -79,9 +82,9 @@ public final class DedupDomainMoveSender {
     }
 
     /**
-     * Makes sure that the agent of a backup has followed its client's move, if there is one.
+     * Ensures that a backup's agent has applied its client's domain move, if there is one.
      *
-     * @throws ApiException when the agent cannot follow it
+     * @throws ApiException if the agent cannot apply it
      */
     static void before(JobRecord job, StateQueries lookup, NodeRpcClients peers)
             throws RemoteException {

@@ -15,8 +15,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection to one device, for the two calls of {@code settings.proto}. Each call fills in this node's epoch. What
- * a device says in an exception is quoted and cut ({@link AgentReportTruncator}), and is never an epoch to obey.
+ * A connection to one device, for the two calls of {@code settings.proto}. Each call fills in this node's epoch. A device's
+ * error text is quoted and truncated ({@link AgentReportTruncator}), and any epoch in its error is ignored.
  */
 interface DeviceConnection extends AutoCloseable {
     ReadSettingsReply read(ReadSettingsRequest.Builder request) throws RemoteException;
@@ -26,18 +26,17 @@ interface DeviceConnection extends AutoCloseable {
     @Override
     void close();
 
-    /** Makes lines. */
     interface Factory {
-        /** A line to an address, at which this client must answer. It connects at its first call. */
+        /** Returns a connection to an address, whose peer must authenticate as the client. Connects on the first call. */
         DeviceConnection to(Endpoint address, UUID client);
     }
 
-    /** By gRPC. A line hangs up when it is closed: a node cannot keep thousands open. */
+    /** Returns a factory of gRPC connections. They are not pooled, because a node cannot keep thousands open. */
     static Factory over(NodeRpcClients peers) {
         return (address, client) -> new Grpc(peers, peers.dialOnce(address, client));
     }
 
-    /** The line of a running node. */
+    /** The gRPC implementation. */
     record Grpc(NodeRpcClients peers, ManagedChannel channel) implements DeviceConnection {
         private static final Duration TAG = Duration.ofSeconds(15);
         private static final Duration SETTINGS = Duration.ofSeconds(60);

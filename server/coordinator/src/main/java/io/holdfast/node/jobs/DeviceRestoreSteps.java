@@ -39,10 +39,10 @@ final class DeviceRestoreSteps {
     private final DeviceConnection.Factory dial;
     private final SecurityAlarmSink alarms;
 
-    /** A reference backup, or why this node does not have it now. */
+    /** A reference backup, or the reason why this node could not load it. */
     record LoadedReference(@Nullable SettingsPiece piece, String problem) {}
 
-    /** @param pieces one for each reference */
+    /** @param references one entry per reference backup of the job */
     DeviceRestoreSteps(
             GroupRestoreRecord job,
             List<LoadedReference> pieces,
@@ -61,7 +61,7 @@ final class DeviceRestoreSteps {
         }
     }
 
-    /** Tries a device once, and says what has become of it. */
+    /** Makes one attempt to restore a device, and returns its new status. */
     Device visit(StateQueries lookup, Device before) {
         Optional<Client> client =
                 lookup.client(before.client())
@@ -162,7 +162,7 @@ final class DeviceRestoreSteps {
                         mayHaveThem(device) ? DeviceResult.UNKNOWN : DeviceResult.SILENT, why);
     }
 
-    /** Whether an answer was lost: on its way, or with a leader that had not written it into the cluster state. */
+    /** Whether a write may have succeeded unnoticed: its reply was lost, or an earlier leader did not record it. */
     private boolean mayHaveThem(Device device) {
         return device.result() == DeviceResult.UNKNOWN
                 || (!job.terms().dryRun() && job.course().leaders() > 1);

@@ -63,16 +63,15 @@ public final class DeviceSettingsJobRunner {
         this.alarms = alarms;
     }
 
-    /** Whether a job reads or writes a device's settings. */
     static boolean isOf(JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
         return SettingsPieceCodec.isNamedBy(job.isBackup() ? pair.input() : pair.output());
     }
 
     /**
-     * Does the job, and says how it ended, as an agent would.
+     * Runs the job and returns its outcome, as an agent would.
      *
-     * @throws RemoteException when the device has refused or is silent, or this node is overtaken
+     * @throws RemoteException if the device refuses or is unreachable, or this node's epoch is stale
      */
     Outcome run(StateQueries lookup, JobRecord job) throws RemoteException {
         try (DeviceConnection line = dial.to(JobPlanner.agentOf(lookup, job), job.client())) {
@@ -80,7 +79,7 @@ public final class DeviceSettingsJobRunner {
         }
     }
 
-    /** Refuses a parameter that the job would not follow, or that says something else than its piece. */
+    /** Rejects a parameter that the job would ignore, or that contradicts its piece. */
     private static void requireFollowed(Identifier identifier, CatalogRecord piece) {
         for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
             boolean followed =
@@ -171,7 +170,7 @@ public final class DeviceSettingsJobRunner {
                 .build();
     }
 
-    /** Why what a device calls its tag cannot be believed; empty when it can. */
+    /** Returns the problem if a device reports a tag that is invalid or differs from the configured one. */
     static Optional<String> lie(ClientResource client, String tag) {
         try {
             var _ = TagRule.requireTag(tag);
@@ -193,7 +192,7 @@ public final class DeviceSettingsJobRunner {
         return Outcome.newBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
-    /** A failure of a storage or a catalog. */
+    /** Converts a storage or catalog error to a failed outcome. Rethrows a refusal for a stale epoch. */
     private static Outcome failed(String what, RemoteException e) throws RemoteException {
         if (e instanceof RemoteException.Refused refused && refused.stale()) {
             throw e;
@@ -264,9 +263,9 @@ public final class DeviceSettingsJobRunner {
     }
 
     /**
-     * The frames of a device's piece, from where it is kept.
+     * Reads the frames of a settings backup from storage.
      *
-     * @throws ApiException REFUSED for another kind of piece
+     * @throws ApiException REFUSED for another kind of backup
      */
     public static SettingsPiece fetch(NodeRpcClients peers, StateQueries lookup, CatalogRow row)
             throws RemoteException {
@@ -287,7 +286,7 @@ public final class DeviceSettingsJobRunner {
         return fetch(peers.storage(near), far.map(peers::storage), row.header());
     }
 
-    /** A storage fetches nothing for a node: what is damaged there, or lies with a silent member of its pool, is read from afar. */
+    /** Falls back to the other site for a damaged or missing frame, because a storage service does not fetch frames for a node. */
     static SettingsPiece fetch(StorageTarget near, Optional<StorageTarget> far, ChunkId piece)
             throws RemoteException {
         try {

@@ -13,13 +13,13 @@ import java.util.UUID;
  * Thread-safe; after {@link #settle} it holds only pending marks.
  */
 final class DrMarkAckTracker {
-    /** Asked for; it may be in the log already, nobody here knows where. */
+    /** The placeholder index of a proposed mark, which may already be in the log. */
     private static final long ASKED = Long.MAX_VALUE;
 
     private final Map<UUID, Long> marks = new HashMap<>();
     private UUID lineage = new UUID(0, 0);
 
-    /** To be called before a mark is proposed: it may be seen in the state before its index is known. */
+    /** Must be called before a mark is proposed, because the mark may appear in the state before its index is known. */
     synchronized void asked(UUID job) {
         marks.put(job, ASKED);
     }
@@ -29,12 +29,12 @@ final class DrMarkAckTracker {
     }
 
     /**
-     * Forgets the marks that are shown, and finds those whose index was not heard.
+     * Drops the marks that have become visible, and assigns an index to applied marks that lack one.
      *
-     * @param of the log that indexes are of now; those of another mean nothing
-     * @param state as it is applied
-     * @param applied an index that {@code state} is not beyond
-     * @param acknowledged by the other site
+     * @param currentLineage identifies the current log; indexes of another log are discarded
+     * @param state the applied state
+     * @param appliedIndex an index at or after that of {@code state}
+     * @param acknowledgedIndex the last index that the other site has acknowledged
      */
     synchronized void settle(UUID of, ClusterState state, long applied, long acknowledged) {
         if (!lineage.equals(of)) {
@@ -50,18 +50,19 @@ final class DrMarkAckTracker {
                     if (mark.getValue() != ASKED) {
                         return mark.getValue() <= acknowledged;
                     }
-                    // What is still unprotected is asked for again.
+                    // Keep the entry while the piece is unprotected: its mark will be proposed
+                    // again.
                     Optional<JobRecord> job = state.job(mark.getKey());
                     return job.filter(JobRecord::isUnprotectedPiece).isEmpty();
                 });
     }
 
-    /** Whether the other site knows, or once knew, of this mark in this log, if there is one. */
+    /** Whether the job has no mark in this log that still awaits the other site's acknowledgement. */
     synchronized boolean isShown(UUID of, UUID job, long acknowledged) {
         return !lineage.equals(of) || marks.getOrDefault(job, -1L) <= acknowledged;
     }
 
-    /** Whether the other site knows of every mark. */
+    /** Whether the other site has acknowledged every mark. */
     synchronized boolean areShown(long acknowledged) {
         return marks.values().stream().allMatch(index -> index <= acknowledged);
     }

@@ -40,19 +40,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Marks a data piece DR_PROTECTED once it is, and never earlier (invariant I9). A piece is
- * marked when the other site's store holds its PIECE frame durably (it proves the whole manifest
- * before it takes one), the other site's catalog has its row, and the job's record is acknowledged by
- * the other site. The mark is shown once it is acknowledged there itself.
+ * Marks a data piece DR_PROTECTED once it is, and never earlier (invariant I9). A piece is marked when the other site's store
+ * holds its PIECE frame durably (which it accepts only after verifying the whole manifest), the other site's catalog has its
+ * row, and the other site has acknowledged the job's record. The mark is shown once it is acknowledged too.
  *
- * <p>Runs on the active leader. A round asks each store once, a pool for each client apart ({@link PiecePresencePoller}), and the catalog for each piece that the store has. Its marks are written side by
- * side, as backups end side by side: one after the other they would fall behind all night.
+ * <p>Runs on the active leader. A round queries each store once, a pool once per client ({@link PiecePresencePoller}), and the
+ * catalog for each stored piece. Marks are written concurrently, or they could not keep up with concurrent backups.
  */
 public final class DrProtectionRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(DrProtectionRecorder.class);
     private static final int PIECES_A_ROUND = 200;
 
-    /** So that the pieces of one client, which the other site may never take, keep no other waiting. */
+    /** Keeps one client's pieces, which the other site may never accept, from starving other clients. */
     private static final int OF_ONE_CLIENT = 20;
 
     private static final int AT_ONCE = 16;
@@ -73,10 +72,14 @@ public final class DrProtectionRecorder {
         this.isOtherSiteHurt = isOtherSiteHurt;
     }
 
-    /** One round over the unprotected pieces. @return how many were marked */
+    /**
+     * Checks a batch of unprotected pieces.
+     *
+     * @return how many were marked
+     */
     public int round() {
         ClusterState state = log.state();
-        // Every record in that state stands at or before this index.
+        // Every entry of that state is at or before this index.
         long index = log.appliedIndex();
         marks.settle(log.lineage(), state, index, log.protectedIndex());
         if (state.hasOneSite()) {
@@ -114,7 +117,7 @@ public final class DrProtectionRecorder {
                 .sum();
     }
 
-    /** What decides which stores must have a piece. */
+    /** Returns a value that changes whenever the set of stores that must hold a piece may change. */
     private static Object era(StateQueries lookup) {
         ClusterState state = lookup.state();
         return List.of(
@@ -126,8 +129,8 @@ public final class DrProtectionRecorder {
     }
 
     /**
-     * Those whose pieces the stores have. A piece that the other site had taken before it was lost may be there only; so may a
-     * revoked client's, without which a storage has come home.
+     * Returns the jobs whose pieces are stored at both sites. The active site is queried only for pieces that it may lack:
+     * those made at the other site, and those of a revoked client, which a storage's failback does not wait for.
      */
     List<JobRecord> whereNeeded(StateQueries lookup, List<JobRecord> waiting) {
         Site active = lookup.state().epoch().site();
@@ -219,7 +222,7 @@ public final class DrProtectionRecorder {
                         .isPresent();
     }
 
-    /** Those whose pieces a site's stores hold durably. */
+    /** Returns the jobs whose pieces a site's stores hold durably. */
     private List<JobRecord> stored(StateQueries lookup, List<JobRecord> jobs, Site at) {
         Map<Endpoint, List<JobRecord>> byStorage = new HashMap<>();
         for (JobRecord job : jobs) {
@@ -248,15 +251,12 @@ public final class DrProtectionRecorder {
         return stored;
     }
 
-    /**
-     * Whether a job may be shown DR_PROTECTED: its mark is acknowledged by the other site, whose stores are
-     * sound as far as they know.
-     */
+    /** Whether a job may be shown as DR_PROTECTED: the other site has acknowledged its mark and knows of no damage. */
     public boolean isShown(JobRecord job) {
         return job.isProtected() && isShown(job.id());
     }
 
-    /** As {@link #isShown(JobRecord)}, also for one that the cluster state has forgotten since. */
+    /** Like {@link #isShownProtected(JobRecord)}, but also covers a job that the cluster state has dropped. */
     public boolean isShown(ClusterState state, UUID job) {
         return state.job(job)
                         .map(JobRecord::isProtected)
@@ -264,7 +264,7 @@ public final class DrProtectionRecorder {
                 && isShown(job);
     }
 
-    /** {@link #isShown(JobRecord)} as of now, for many jobs. */
+    /** Returns a snapshot of {@link #isShownProtected(JobRecord)}, for testing many jobs. */
     public Predicate<JobRecord> shown() {
         UUID lineage = log.lineage();
         long acknowledged = log.protectedIndex();
@@ -272,7 +272,7 @@ public final class DrProtectionRecorder {
         return job -> sound && job.isProtected() && marks.isShown(lineage, job.id(), acknowledged);
     }
 
-    /** Whether the pieces of all jobs that the cluster state has forgotten may be shown so. */
+    /** Whether the backups of jobs that the cluster state has dropped may be shown as DR_PROTECTED. */
     public boolean areForgottenShown(ClusterState state) {
         return state.hasFilledDr() && !isOtherSiteHurt.getAsBoolean();
     }

@@ -30,16 +30,19 @@ import org.slf4j.LoggerFactory;
  * it from the cluster state, and a failover has fewer jobs to abort. Not thread-safe.
  */
 final class DueBackupQueue {
-    /** Open backups whose agents do not answer. They take no place, and fail within a minute. */
+    /** Limits open backups whose agents do not respond. They occupy no slot, and fail within a minute. */
     private static final int MAX_SILENT = 256;
 
-    /** Backups that have not read anything yet. Handshakes and first lookups cost most, and hundreds at once would time out. */
+    /**
+     * Limits backups that have not read anything yet. Handshakes and first lookups cost most, and hundreds at once would time
+     * out.
+     */
     private static final int MAX_STARTING = 32;
 
-    /** For so long an agent that has not answered yet is taken to be there, and a backup to be starting. */
+    /** For this long after a job opens, an agent that has not responded counts as active, and its backup as starting. */
     private static final Duration CALLED = Duration.ofSeconds(10);
 
-    /** A client's backups hold up others for so long within a day, or for a quarter of a window that is shorter than four times that. */
+    /** How long per day one client's backups may hold up others. A quarter of the backup window applies if that is shorter. */
     private static final Duration SHARE = Duration.ofHours(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(DueBackupQueue.class);
@@ -47,9 +50,9 @@ final class DueBackupQueue {
     /**
      * A backup that is due.
      *
-     * @param due the moment that its job's id is made of
-     * @param from it does not begin before
-     * @param window the opening of the window with whose end it is given up; empty when it waits for ever
+     * @param due the time from which its job id is derived
+     * @param notBefore its earliest start
+     * @param windowStart the start of the window at whose end it is dropped; empty if it waits indefinitely
      */
     record DueBackup(
             UUID client, Instant due, String level, Instant from, Optional<Instant> window) {}
@@ -57,13 +60,13 @@ final class DueBackupQueue {
     private final Map<UUID, DueBackup> scheduled = new HashMap<>();
     private final Map<UUID, DueBackup> forRpo = new HashMap<>();
 
-    /** The window in which each client was started last, also where that was refused. */
+    /** Per client, the start of the last window in which a backup was attempted, even if it was refused. */
     private final Map<UUID, Instant> tried = new HashMap<>();
 
     private final Map<String, Long> served = new HashMap<>();
     private long starts;
 
-    /** One reason for each that could not begin in the last round. May be read by any thread. */
+    /** One reason per backup that could not start in the last round. May be read by any thread. */
     private volatile List<WaitReason> waits = List.of();
 
     List<WaitReason> waits() {
@@ -77,25 +80,25 @@ final class DueBackupQueue {
         waits = List.of();
     }
 
-    /** Takes the place of the client's turn of an earlier start. */
+    /** Queues a scheduled backup, replacing the client's earlier one, unless one was already attempted in this window. */
     void add(DueBackup turn) {
         if (turn.window().isEmpty() || !turn.window().get().equals(tried.get(turn.client()))) {
             scheduled.put(turn.client(), turn);
         }
     }
 
-    /** All that are due now whatever the window: for an RPO, or because a roaming client is connected. */
+    /** Replaces the backups that are due regardless of the window: to meet an RPO, or because a roaming client is connected. */
     void forRpo(List<DueBackup> turns) {
         forRpo.clear();
         turns.forEach(turn -> forRpo.put(turn.client(), turn));
     }
 
     /**
-     * Takes out those that begin now, in their order.
+     * Removes and returns the backups to start now, in order.
      *
-     * @param isAtWork whether the agent of an open job has answered, and is not done
-     * @param isReading whether it has begun to read its source
-     * @param silent catalogs whose clients wait: their backups could not be listed
+     * @param isAgentActive whether the agent of an open job has responded and is not done
+     * @param isReading whether a job has begun to read its source
+     * @param unreachableCatalogs their clients wait, because their backups could not be recorded
      */
     List<DueBackup> take(
             StateQueries lookup,
@@ -111,7 +114,7 @@ final class DueBackupQueue {
         }
         List<JobRecord> open =
                 lookup.state().openJobs().stream().filter(JobRecord::isLiveBackup).toList();
-        // What goes on with a stopped one counts, too: an agent can feign the move that stops it.
+        // Successors of checkpointed jobs count too, because an agent can fake a checkpoint.
         List<JobRecord> own =
                 open.stream()
                         .filter(job ->
@@ -171,7 +174,7 @@ final class DueBackupQueue {
         List<BackupAdmission.Backup> running =
                 open.stream()
                         .map(JobRecord::client)
-                        .distinct() // a stolen one keeps open as many as it can
+                        .distinct() // a compromised client keeps many jobs open
                         .flatMap(id -> lookup.client(id).stream())
                         .map(client ->
                                 isOverdue(lookup, client, now)
@@ -214,7 +217,7 @@ final class DueBackupQueue {
         return begin;
     }
 
-    /** Whether the backups of a client have been open for its {@link #SHARE} of the last day. */
+    /** Whether a client's backups have run for its {@link #DAILY_TIME_SHARE} within the last day. */
     private static boolean isOverdue(StateQueries lookup, Client client, Instant now) {
         long until = now.toEpochMilli() * 1000;
         long since = until - TimeUnit.DAYS.toMicros(1);
@@ -234,7 +237,7 @@ final class DueBackupQueue {
         return open >= share.toMillis() * 1000;
     }
 
-    /** Lets go of those whose window has closed, and of clients that are backed up no more. */
+    /** Drops queued backups whose window has closed, or whose client is no longer backed up. */
     private void giveUp(StateQueries lookup, BackupStartTimes turns) {
         Site active = lookup.state().epoch().site();
         int before = scheduled.size();
@@ -252,7 +255,7 @@ final class DueBackupQueue {
         }
     }
 
-    /** The lanes of clients; those of a group are read once. */
+    /** Computes a client's {@link BackupAdmission} lanes, caching the settings of each group. */
     private static final class Lanes {
         private record Shared(Endpoint storage, AtOnce most) {}
 
@@ -263,7 +266,7 @@ final class DueBackupQueue {
             this.lookup = lookup;
         }
 
-        /** Not the last good one: who lets each backup fail would always be the first. */
+        /** Failed backups count, or a client that fails every backup would always go first. */
         private long lastTurn(Client client) {
             return lookup.state().jobsOf(client.id()).stream()
                     .filter(JobRecord::isLiveBackup)

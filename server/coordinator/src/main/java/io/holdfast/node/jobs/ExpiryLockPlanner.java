@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 public final class ExpiryLockPlanner {
     private static final Logger LOG = LoggerFactory.getLogger(ExpiryLockPlanner.class);
 
-    /** Of one period. Without a limit, a client that lacks a source for a month would have each backup locked for a year. */
+    /** Without this limit, a client that lacks a source for a month would have every backup locked for a year. */
     private static final int MOST_ATTEMPTS = 3;
 
     private ExpiryLockPlanner() {}

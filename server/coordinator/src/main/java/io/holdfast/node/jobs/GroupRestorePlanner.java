@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  * approver and the audit log see what the devices will execute. Pure.
  */
 public final class GroupRestorePlanner {
-    /** Jobs that have not ended: every node holds their keys in memory. */
+    /** Limited because every node holds the keys of open jobs in memory. */
     static final int MOST_OPEN = 8;
 
     private static final int ID_BYTES = 16;
@@ -49,10 +49,10 @@ public final class GroupRestorePlanner {
     private GroupRestorePlanner() {}
 
     /**
-     * The entries, in order.
+     * Returns the log entries that store a plan, in order.
      *
-     * @param rows finds the catalog's row of a piece
-     * @throws ApiException when the plan is malformed, or does not fit the cluster state
+     * @param rowLookup finds a piece's catalog row
+     * @throws ApiException if the plan is malformed, or does not fit the cluster state
      */
     public static List<StateCommand> prepare(
             GroupPlan plan,
@@ -217,7 +217,7 @@ public final class GroupRestorePlanner {
                 .toList();
     }
 
-    /** Every client of the group but the retired ones: who cannot be asked is listed, too, with the reason. */
+    /** Returns the group's clients except retired ones. Those that cannot be restored are listed as skipped, with the reason. */
     private static List<Device> devices(StateQueries lookup, GroupPlan plan) {
         Map<UUID, String> pads = new HashMap<>();
         for (String key : plan.keys()) {

@@ -39,13 +39,13 @@ import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
 /**
- * A group restore as the cluster state keeps it: one resource for the job, named by its id, and one for each page of {@value #PAGE}
- * devices, named {@code ID/PAGE}. So a result rewrites a few kilobytes, and a failover carries all of it along. Pure.
+ * A group restore as stored in the cluster state: one resource for the job, named by its id, and one per page of {@value
+ * #DEVICES_PER_PAGE} devices, named {@code ID/PAGE}. A result thus rewrites only a few kilobytes, and the job survives a
+ * failover. Pure.
  *
- * @param version of the job's resource
+ * @param version the version of the job's resource
  */
 public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress course) {
-    /** Devices on a page. */
     static final int PAGE = 250;
 
     private static final String TERMS = "terms";
@@ -53,11 +53,11 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     private static final String DEVICES = "devices";
 
     /**
-     * What was asked for.
+     * The parameters of the request.
      *
-     * @param order signed, in base64; empty in a dry run, and once the job has ended
-     * @param vouching whose revocation ends the job
-     * @param lapsesMicros after that no device obeys the order
+     * @param order the signed order in base64; empty in a dry run, and once the job has ended
+     * @param vouching the parties whose revocation ends the job
+     * @param lapsesMicros when the order expires
      */
     public record Terms(
             String referenceGroup,
@@ -90,14 +90,14 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     /**
-     * Somebody on whose word the job rests: a reference device, or the operator.
+     * A party that the job trusts: a reference device, or the operator.
      *
-     * @param subject as a revocation names it
-     * @param who for people
-     * @param revocations how many named it when the job was prepared. They are counted, so no two clocks need agree
+     * @param subject its name in revocations
+     * @param who its display name
+     * @param revocations how many revocations named it when the job was prepared; a count, so that clocks need not agree
      */
     public record Attester(String subject, String who, long revocations) {
-        /** As the cluster state has it now. */
+        /** Creates an attester with the subject's current revocation count. */
         static Attester of(String subject, String who, ClusterState state) {
             return new Attester(
                     subject,
@@ -111,22 +111,22 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     /**
-     * How far it has come.
+     * The job's progress.
      *
-     * @param leaders how many have worked on it. Results that one had not written are lost with it
-     * @param endedMicros 0 until it has ended
+     * @param leaders how many leaders have worked on the job; a lost leader's unwritten results are lost too
+     * @param endedMicros 0 until the job has ended
      */
     public record Progress(GroupState state, int leaders, long endedMicros) {}
 
     /**
-     * One device.
+     * The status of one device.
      *
-     * @param pads its way to the job's key, in base64; empty once it needs none
-     * @param tag that it has answered; empty before that
+     * @param pads the job's key, wrapped for this device, in base64; empty once no longer needed
+     * @param tag the tag that the device reported; empty until then
      */
     public record Device(
             UUID client, String pads, DeviceResult result, String tag, int tries, String message) {
-        /** The same device with another result. */
+        /** Returns a copy with another result. A final result drops the pads. */
         public Device with(DeviceResult now, String why) {
             return new Device(client, now.isOpen() ? pads : "", now, tag, tries, why);
         }
@@ -144,7 +144,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
         }
     }
 
-    /** All that the cluster state has, newest first. */
+    /** Returns all group restores, newest first. */
     public static List<GroupRestoreRecord> all(ClusterState state) {
         return state.resources(Resource.Type.GROUP_RESTORE).stream()
                 .flatMap(stored -> of(stored).stream())
@@ -156,7 +156,6 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 .toList();
     }
 
-    /** The one of an id. */
     public static Optional<GroupRestoreRecord> find(ClusterState state, UUID id) {
         return state.resource(id).flatMap(GroupRestoreRecord::of);
     }
@@ -185,12 +184,11 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
         }
     }
 
-    /** Its state. */
     public GroupState state() {
         return course.state;
     }
 
-    /** Who of those that it rests on was revoked since it was prepared. */
+    /** Returns the name of an attester that was revoked since the job was prepared. */
     Optional<String> revoked(ClusterState state) {
         return terms.vouching.stream()
                 .filter(one ->
@@ -199,7 +197,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 .findFirst();
     }
 
-    /** Writes the job's own resource; refused when that has changed since it was read. */
+    /** Returns the command that stores new progress. It is refused if the job's resource has changed since it was read. */
     public StateCommand write(Progress next) {
         Terms kept = next.state.hasEnded() ? terms.withoutOrder() : terms;
         return new StateCommand.PutResource(
@@ -210,7 +208,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 version);
     }
 
-    /** The same, where only the state changes. */
+    /** Returns the command that changes only the job's state. */
     public StateCommand write(GroupState next) {
         return write(new Progress(next, course.leaders, course.endedMicros));
     }
@@ -220,7 +218,6 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 id, "", "", name, Resource.Type.GROUP_RESTORE, info, Optional.empty(), Map.of());
     }
 
-    /** How many pages it has. */
     public int pages() {
         return Math.ceilDiv(terms.devices, PAGE);
     }
@@ -236,12 +233,12 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 .map(VersionedResource::resource);
     }
 
-    /** Whether the cluster state has all its pages: a leader may be lost while it writes them. */
+    /** Pages may be missing if a leader was lost while writing them. */
     public boolean isWhole(ClusterState state) {
         return storedPages(state).count() == pages();
     }
 
-    /** Writes one page of these, which are all its devices. The counts stand beside it, for lists. */
+    /** Returns the command that stores one page of devices, with counts per result so that listings need not unpack it. */
     public StateCommand writePage(int page, List<Device> all) {
         List<Device> devices = all.subList(page * PAGE, Math.min(all.size(), (page + 1) * PAGE));
         Map<String, String> info = new TreeMap<>();
@@ -259,7 +256,6 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 resource(pageId(page), id + "/" + page, info), StateCommand.ANY_VERSION);
     }
 
-    /** Its devices, in their order. */
     public List<Device> devices(ClusterState state) {
         return storedPages(state).flatMap(page -> unpack(page).stream()).toList();
     }
@@ -267,7 +263,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     private static List<Device> unpack(Resource page) {
         byte[] packed = Base64.getDecoder().decode(page.info().getOrDefault(DEVICES, ""));
         try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(packed))) {
-            // A device takes at most 3 kB of it.
+            // One device takes at most 3 kB of JSON.
             return json(
                     new String(in.readNBytes(PAGE << 12), StandardCharsets.UTF_8),
                     new TypeReference<List<Device>>() {});
@@ -277,7 +273,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
         }
     }
 
-    /** Takes it out of the cluster state: the pages first, so that none is left without its job. */
+    /** Returns the commands that delete the job. Pages go first, so that none is orphaned. */
     public List<StateCommand> removal(ClusterState state) {
         return Stream.concat(storedPages(state).map(Resource::id), Stream.of(id))
                 .<StateCommand>map(
@@ -285,12 +281,11 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 .toList();
     }
 
-    /** The rules, checked. */
     List<TagRule> rules() {
         return terms.rules.stream().map(GroupRule::checked).toList();
     }
 
-    /** As people are shown it. */
+    /** Converts the job to its API representation. */
     public GroupRestore view(ClusterState state, boolean withDevices) {
         Map<DeviceResult, Integer> counts = new TreeMap<>();
         storedPages(state)

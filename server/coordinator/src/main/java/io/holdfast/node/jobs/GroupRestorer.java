@@ -49,17 +49,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the group restores of the cluster state while this node leads the active site; each leadership has one, and one thread that
- * calls {@link #run} repeatedly. A pass tries every open device of a job, {@value #AT_ONCE} at a time, and writes their results
- * each second. The next pass follows after a pause that doubles, up to a minute.
+ * calls {@link #run} repeatedly. A pass tries every open device of a job, {@value #MAX_CONCURRENT_DEVICES} at a time, and
+ * writes their results each second. The next pass follows after a pause that doubles, up to a minute.
  *
  * <p>Results that a lost leader had not written are redone; devices recognize an order they have already executed. The retry period
  * starts when this leader picks up the job, so an outage does not consume it.
  */
 public final class GroupRestorer implements Runnable {
-    /** Devices that are called at the same time. */
     static final int AT_ONCE = 256;
 
-    /** Ended jobs that the cluster state keeps, and as many dry runs. */
+    /** How many ended jobs the cluster state retains. Dry runs are counted separately. */
     static final int KEPT = 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupRestorer.class);
@@ -77,17 +76,17 @@ public final class GroupRestorer implements Runnable {
     interface ActiveSite {
         ClusterState state();
 
-        /** @throws ApiException when it is not written, or not known to be */
+        /** @throws ApiException if the write fails or its outcome is unknown */
         void write(StateCommand command);
 
-        /** Whether devices may be commanded now. */
+        /** Whether this node may currently send commands to devices. */
         boolean commands();
 
-        /** The frames of a reference backup. */
+        /** Reads the frames of a reference backup. */
         SettingsPiece piece(UUID id) throws RemoteException;
     }
 
-    /** When a job's next pass is, and its last. */
+    /** A job's retry schedule. */
     private record Pace(Instant next, Duration pause, Instant last) {}
 
     GroupRestorer(
@@ -103,7 +102,7 @@ public final class GroupRestorer implements Runnable {
         this.clock = clock;
     }
 
-    /** Makes one for each leadership of a running node. */
+    /** Returns a factory that creates a restorer each time this node becomes leader. */
     public static Supplier<Runnable> of(
             RaftClusterStateStore log,
             NodeRpcClients peers,
@@ -138,7 +137,7 @@ public final class GroupRestorer implements Runnable {
         return () -> new GroupRestorer(site, DeviceConnection.over(peers), alarms, audit, clock);
     }
 
-    /** Does what is due, for the oldest job first. Blocks for as long as their passes take. */
+    /** Advances all open jobs, oldest first. Blocks until their due passes are done. */
     @Override
     public void run() {
         try {
@@ -148,14 +147,14 @@ public final class GroupRestorer implements Runnable {
                 }
             }
         } catch (ApiException e) {
-            paces.clear(); // results may be lost, as with a leader
+            paces.clear(); // results may be lost, as after a leader change
             LOG.info("Group restores continue in the next round: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** A switchover waits for a quiet record, and the other site goes on. */
+    /** False during a switchover, which waits for writes to stop. The other site then continues the jobs. */
     private boolean mayWork() {
         return site.commands() && site.state().draining().isEmpty();
     }
@@ -219,7 +218,11 @@ public final class GroupRestorer implements Runnable {
 
     private record Visited(int place, Device device) {}
 
-    /** Tries each open device, unless the job is stopped meanwhile. @return whether it has tried all */
+    /**
+     * Tries each open device, unless the job is stopped meanwhile.
+     *
+     * @return whether all were tried
+     */
     private boolean pass(GroupRestoreRecord job, List<Device> devices) throws InterruptedException {
         DeviceRestoreSteps visits =
                 new DeviceRestoreSteps(
@@ -277,12 +280,12 @@ public final class GroupRestorer implements Runnable {
         }
     }
 
-    /** How many the cluster state has. A new one ends a pass, and the next round looks at whom it names. */
+    /** A change of this count ends a pass; the next round checks who was revoked. */
     private int revocations() {
         return site.state().resources(Resource.Type.REVOCATION).size();
     }
 
-    /** Whether the job's resource is as it was: the only change that others make is to cancel it. */
+    /** Whether work is allowed and the job's resource is unchanged. Others change it only to cancel the job. */
     private boolean goesOn(GroupRestoreRecord job) {
         return mayWork()
                 && job.state() == GroupState.RUNNING
@@ -311,16 +314,16 @@ public final class GroupRestorer implements Runnable {
     }
 
     /**
-     * Gives every device its last result, and takes the keys out of the cluster state.
+     * Gives every device its final result, and removes the keys from the cluster state.
      *
-     * @param untried what is said of a device whose turn never came
+     * @param untriedMessage the message for devices that were never tried
      */
     private void end(GroupRestoreRecord job, String untried) {
         if (!job.isWhole(site.state())) {
             job.removal(site.state()).forEach(site::write);
             return;
         }
-        // A leader that has worked on it alone knows all that was sent.
+        // This leader knows everything that was sent only if no other leader worked on the job.
         boolean unsure =
                 !job.terms().dryRun()
                         && job.course().leaders() > (paces.containsKey(job.id()) ? 1 : 0);

@@ -29,7 +29,7 @@ public final class ImportPlanner {
 
     private ImportPlanner() {}
 
-    /** @throws ApiException USAGE when the request is not of a possible backup */
+    /** @throws ApiException USAGE if the request's origin, time or sources are invalid */
     public static Job job(
             StateQueries lookup,
             StateQueries.Client client,
@@ -72,7 +72,7 @@ public final class ImportPlanner {
                                 output)));
     }
 
-    /** Checks the paths as those of a client. */
+    /** Returns a copy of the client with these sources, which validates the paths. */
     public static ClientResource withSources(ClientResource client, List<String> paths) {
         if (client.sources().contains(ClientResource.SETTINGS)
                 || !paths.stream().allMatch(path -> path.startsWith("/"))) {
@@ -96,7 +96,7 @@ public final class ImportPlanner {
                 client.tag());
     }
 
-    /** Of an import; empty for any other job. */
+    /** Returns an import's origin as {@code PROGRAM/ID}; empty for any other job. */
     public static Optional<String> origin(JobRecord job) {
         return job.isImport() ? param(job, ORIGIN) : Optional.empty();
     }
@@ -115,7 +115,11 @@ public final class ImportPlanner {
         return param(job, KEEP).map(Long::parseLong).orElse(0L);
     }
 
-    /** The optional fields of its catalog row. The reported ones may have the sources, which an archive shows only once it is read. */
+    /**
+     * Returns the optional fields of an import's catalog row.
+     *
+     * @param reported may include the sources, which are known only after an archive has been read
+     */
     static Map<String, String> fields(
             JobRecord job, ClientResource client, Map<String, String> reported) {
         Map<String, String> fields = new TreeMap<>();

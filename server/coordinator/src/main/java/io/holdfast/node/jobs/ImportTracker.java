@@ -17,7 +17,7 @@ public final class ImportTracker {
 
     private final JobProgressTracker journal;
 
-    /** A report may come before its job is followed, or after it has ended. */
+    /** An expiring cache, because a report may arrive before its job is followed, or after it has ended. */
     private final Map<UUID, Reports> byJob =
             CacheBuilder.newBuilder()
                     .expireAfterAccess(SILENCE.multipliedBy(5))
@@ -37,7 +37,7 @@ public final class ImportTracker {
         return byJob.computeIfAbsent(job, _ -> new Reports());
     }
 
-    /** Takes one event of an open import. The first outcome counts. */
+    /** Records one event of an open import. Only the first outcome counts. */
     public void report(UUID job, JobEvent event) {
         of(job).heardNanos = System.nanoTime();
         switch (event.getEventCase()) {

@@ -37,13 +37,13 @@ public final class InPlaceRestores {
     /** The param for each folder in those sources that has a newer backup of its own. */
     private static final String OUTDATED = "outdated";
 
-    /** WAL that reaches beyond a backup has begun at most so long before it. */
+    /** A WAL backup that extends past another backup started at most this long before it. */
     private static final long MAX_WAL_JOB_MICROS = TimeUnit.HOURS.toMicros(2);
 
     private InPlaceRestores() {}
 
     /**
-     * Returns the restore with the sources for which it puts its machine into service.
+     * Adds to a restore the sources that it brings up to date, for which its machine then enters service.
      *
      * @param history the client's backups, newest first; may block. If it throws an ApiException, the restore confirms nothing
      */
@@ -136,7 +136,7 @@ public final class InPlaceRestores {
                 .anyMatch(written -> ClientResource.overlap(source, written));
     }
 
-    /** The place of a source within its server. A remote counts as a folder, as in {@code drive:docs}. */
+    /** Normalizes a source's path within its server. A remote counts as a folder, as in {@code drive:docs}. */
     private static String placeOf(String what) {
         return join(what.replaceFirst("^([^/]*:)", "$1/"), "");
     }
@@ -157,7 +157,7 @@ public final class InPlaceRestores {
         return JobPlanner.values(restore.job().pairs().getFirst().input(), OUTDATED);
     }
 
-    /** Reads what {@link #withConfirmed} has added. */
+    /** Returns the sources that {@link #withConfirmedSources} added to a restore. */
     static Stream<String> confirmedBy(JobRecord restore) {
         return JobPlanner.values(restore.job().pairs().getFirst().input(), CONFIRMS).stream();
     }

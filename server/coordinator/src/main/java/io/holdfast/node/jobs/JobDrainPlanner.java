@@ -21,47 +21,40 @@ import java.util.UUID;
  * Decides which jobs a switchover waits for, which it stops, and how those resume later. Pure.
  *
  * <table>
- * <caption>A job that is open when the move begins</caption>
- * <tr><td>ends while it is waited for</td><td>as it ends</td></tr>
- * <tr><td>backup, open when the drain's time is over</td><td>its agent is asked to stop: CHECKPOINTED. Where
- *     its client goes on, a successor is opened as soon as the move is done or given up; else when a site
- *     is active at which it does</td></tr>
+ * <caption>A job that is open when the switchover begins</caption>
+ * <tr><td>ends during the drain</td><td>keeps its outcome</td></tr>
+ * <tr><td>backup, open at the drain timeout</td><td>its agent is asked to stop: CHECKPOINTED. If its client is still backed up,
+ *     a successor is opened as soon as the switchover ends; else when the client is backed up again</td></tr>
  * <tr><td>restore, likewise</td><td>CHECKPOINTED, and its message says how to order it again: the files that it
  *     has written are at the site that is left, and the client's stand-in is another machine</td></tr>
  * <tr><td>its agent does not stop within {@link AgentTimeouts#STOP}</td><td>the same, without the agent: what it sent
  *     last is not kept</td></tr>
- * <tr><td>open {@link SwitchoverTimeouts#STOP} after that</td><td>its end did not get into the record; the move is
- *     given up</td></tr>
+ * <tr><td>open {@link SwitchoverTimeouts#STOP} after that</td><td>its end was not committed; the switchover is aborted</td></tr>
  * </table>
  *
  * <p>A successor reads its source again and sends what the storage lacks: the agent's file cache belongs to an epoch and a store.
- * Its id follows from the job and the epoch, so two leaders of one epoch open the same one; that there is one whatever the epoch,
- * the cluster state says.
+ * Its id follows from the job and the epoch, so two leaders of one epoch open the same one; the cluster state prevents a second
+ * successor in another epoch.
  */
 public final class JobDrainPlanner {
     private JobDrainPlanner() {}
 
-    /** What a move that drains does now. */
+    /** The next step of a switchover that is draining jobs. */
     public sealed interface Next {
-        /** No job is open: nothing holds it up. */
+        /** No job is open, so the switchover can proceed. */
         record Drained() implements Next {}
 
-        /** It waits for these to end by themselves. */
+        /** Wait for these jobs to end by themselves. */
         record Await(List<JobRecord> jobs) implements Next {}
 
-        /** It asks their agents to stop these. */
+        /** Ask the agents to stop these jobs. */
         record Stop(List<JobRecord> jobs) implements Next {}
 
-        /** It ends: these did not stop in time. */
+        /** Abort the switchover, because these jobs did not stop in time. */
         record GiveUp(List<JobRecord> jobs) implements Next {}
     }
 
-    /**
-     * What a move that drains does now.
-     *
-     * @param open the open jobs
-     * @param waited since the move was prepared
-     */
+    /** @param elapsed the time since the switchover was prepared */
     public static Next next(List<JobRecord> open, Duration waited, SwitchoverTimeouts limits) {
         if (open.isEmpty()) {
             return new Next.Drained();
@@ -74,7 +67,7 @@ public final class JobDrainPlanner {
                 : new Next.GiveUp(open);
     }
 
-    /** What the cluster state says of a job whose agent has stopped it; what follows is added when shown. */
+    /** Returns the message to store for a checkpointed job. {@link #displayMessage} adds its successor. */
     public static String message(JobRecord job, Optional<PendingSwitchover> move) {
         String by =
                 "Checkpointed by "
@@ -103,7 +96,7 @@ public final class JobDrainPlanner {
                 + (JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
     }
 
-    /** The same message, with what became of the job since. */
+    /** Returns a job's stored message, followed by how it continues if it is a checkpointed backup. */
     public static String shown(ClusterState state, JobRecord job) {
         if (job.state() != JobState.CHECKPOINTED || !job.isBackup()) {
             return job.message();
@@ -121,7 +114,7 @@ public final class JobDrainPlanner {
                                 ". Continues as another job as soon as a site is active at which its client is backed up");
     }
 
-    /** The checkpointed backups that go on now: no move is in progress, and their client is here. */
+    /** Returns the checkpointed backups to resume: no switchover is in progress, and the active site backs up their client. */
     static List<JobRecord> due(ClusterState state) {
         if (!state.isSeeded() || state.draining().isPresent()) {
             return List.of();
@@ -137,9 +130,9 @@ public final class JobDrainPlanner {
     }
 
     /**
-     * What goes on with a checkpointed backup in this epoch: the same client, source and level.
+     * Builds the job that continues a checkpointed backup in this epoch, with the same client, sources and level.
      *
-     * @throws io.holdfast.node.api.ApiException when its client's device, policy or key is gone
+     * @throws io.holdfast.node.api.ApiException if the client's device, policy or key is gone
      */
     static StateCommand.JobOpened successor(StateQueries lookup, JobRecord job, Client client) {
         Job next = JobPlanner.repeat(lookup, client, job.job(), successorId(lookup, job));
@@ -159,7 +152,7 @@ public final class JobDrainPlanner {
                 name.getLeastSignificantBits());
     }
 
-    /** For the status: one sentence for each checkpointed backup that is not done with. */
+    /** Returns one line for each checkpointed backup whose successor is pending or running. */
     public static List<String> sentences(StateQueries lookup) {
         List<String> all = new ArrayList<>();
         for (JobRecord job : lookup.state().checkpointedJobs()) {

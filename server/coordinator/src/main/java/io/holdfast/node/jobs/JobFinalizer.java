@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * then lets the agent discard the job. Blocks and retries while this node leads. Thread-safe.
  */
 final class JobFinalizer {
-    /** A storage or catalog that is started again is back before, and a long backup is not lost for that. */
+    /** Longer than a restart of a storage service or catalog, so that a restart does not fail a long backup. */
     static final Duration LOST_AFTER = Duration.ofMinutes(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JobFinalizer.class);
@@ -80,7 +80,7 @@ final class JobFinalizer {
         this.alarms = alarms;
     }
 
-    /** Ends a job as its agent says, as far as the storage confirms that. */
+    /** Ends a job with its agent's outcome, provided that the storage confirms it. */
     void end(JobRecord job, Outcome said) throws InterruptedException {
         List<MissingSourceDetector> shrunk = shrunk(job, said);
         Outcome outcome = shrunk.isEmpty() ? lacking(job, said) : warned(job, said, shrunk);
@@ -192,7 +192,7 @@ final class JobFinalizer {
                 || outcome.getState() == Outcome.State.COMPLETED_WITH_WARNINGS;
     }
 
-    /** A restore from a piece that lacks what its client has: that is told, too. */
+    /** Adds notes and warnings to a completed restore, for example that its backup lacks some of the client's sources. */
     private Outcome lacking(JobRecord job, Outcome said) {
         if (!isComplete(said) || job.isBackup()) {
             return said;
@@ -217,7 +217,7 @@ final class JobFinalizer {
                         MissingSourceDetector.restored(log.state(), job, without));
     }
 
-    /** For a restore whose agent has found no omissions in the manifest: the agent or the backup may be older than that list. */
+    /** Adds the omissions that the catalog lists. Needed because older agents and manifests report none. */
     private Outcome withCatalogOmissions(JobRecord restore, Outcome outcome) {
         UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
         Optional<CatalogRecord> known =
@@ -280,14 +280,14 @@ final class JobFinalizer {
                 : List.of();
     }
 
-    /** What an interrupted backup had sent: the next one may go on with it, also at the other site. */
+    /** Returns the partial piece of an interrupted backup. The next backup may build on it, even at the other site. */
     private static Optional<ChunkId> partOf(JobRecord job, Outcome outcome) {
         return job.isBackup() && outcome.getPieceHeader().size() == ChunkId.BYTES
                 ? Optional.of(WireCodec.chunkId(outcome.getPieceHeader()))
                 : Optional.empty();
     }
 
-    /** What the agent says, and, of a restore, where alone its piece is kept. */
+    /** Returns the agent's message. For a failed restore, adds a hint if only one site keeps the backup. */
     private String why(JobRecord job, Outcome outcome) {
         return outcome.getMessage()
                 + (job.isBackup() || outcome.getState() == Outcome.State.CANCELLED
@@ -297,7 +297,7 @@ final class JobFinalizer {
                                 .orElse(""));
     }
 
-    /** An agent's word that its storage does not confirm. */
+    /** Thrown when the storage does not confirm an agent's report. */
     private static final class FalseReport extends Exception {
         FalseReport(String message) {
             super(message);
@@ -310,8 +310,8 @@ final class JobFinalizer {
     }
 
     /**
-     * The piece that a backup has made, as its storage has it: what an agent reports counts only then.
-     * The storage may have moved to the other site under the job, or back. Tries again for a while, and says so.
+     * Looks up a reported piece at the storage, since the agent is not trusted. The storage may have moved between sites during
+     * the job. Retries until {@code retryTimeout}, and shows the wait in the job's phase.
      */
     private StoredPiece stored(JobRecord job, Outcome outcome)
             throws FalseReport, RemoteException, InterruptedException {
@@ -365,7 +365,7 @@ final class JobFinalizer {
 
     private record Silence(Endpoint storage, RemoteException why) {}
 
-    /** Where a storage is served, and, if it has ever moved, where it is served otherwise. */
+    /** Returns a storage's current address and, if it has ever moved, its address at the other site. */
     private static List<Endpoint> placesOf(StateQueries lookup, Identifier location) {
         Endpoint now = lookup.physical(location).endpoint();
         boolean moved =
@@ -383,7 +383,7 @@ final class JobFinalizer {
     private static StoredPiece requireOrdered(JobRecord job, UUID piece, StoredPiece found)
             throws FalseReport {
         if (found.header().part()) {
-            // Collection lets parts go as soon as there is a later one.
+            // Garbage collection drops a part as soon as there is a later one.
             throw new FalseReport(
                     "The agent reports backup " + piece + " as complete, and stored a part of it");
         }
@@ -402,7 +402,7 @@ final class JobFinalizer {
                         + AgentReportTruncator.line(record.clientName()));
     }
 
-    /** Writes the row, in one transaction with its outbox entry; tries again for a while, and says so. */
+    /** Writes the row in one transaction with its outbox entry. Retries until {@code retryTimeout}, and shows the wait. */
     private CatalogRow catalogue(
             JobRecord job, Outcome outcome, StoredPiece piece, List<MissingSourceDetector> shrunk)
             throws InterruptedException, RemoteException {
@@ -447,7 +447,7 @@ final class JobFinalizer {
                 if (!e.stale()) {
                     throw e;
                 }
-                throw new InterruptedException("overtaken"); // the next leader goes on with it
+                throw new InterruptedException("overtaken"); // the next leader finishes the job
             } catch (RemoteException e) {
                 journal.waits(job.id(), "catalog " + record.originCatalog(), e);
                 if (System.nanoTime() - began > lostAfter.toNanos()) {
@@ -466,7 +466,6 @@ final class JobFinalizer {
         }
     }
 
-    /** Ends a job as FAILED. */
     void refuse(JobRecord job, String message) throws InterruptedException {
         refuse(job, EndReason.OTHER, message);
     }
@@ -491,7 +490,7 @@ final class JobFinalizer {
                         + ". Start the agent, then run the job again");
     }
 
-    /** An end without a piece. */
+    /** Commits the end of a job that produced no piece. */
     void commitEnd(JobRecord job, JobState state, EndReason reason, String message)
             throws InterruptedException {
         commit(
@@ -520,7 +519,10 @@ final class JobFinalizer {
                 operation);
     }
 
-    /** A roaming client that goes away has not failed. A job of logs has no successor: the next one starts by itself. */
+    /**
+     * Encodes the reason in the message. A roaming client's disconnect becomes CANCELLED rather than FAILED. So does a
+     * checkpointed log backup, which needs no successor because the next one starts by itself.
+     */
     private StateCommand.JobEnded withReason(StateCommand.JobEnded ended, EndReason reason) {
         Optional<JobRecord> job = log.state().job(ended.job());
         if (ended.state() == JobState.CHECKPOINTED && job.filter(JobRecord::isLog).isPresent()) {
@@ -548,19 +550,20 @@ final class JobFinalizer {
     }
 
     /**
-     * A compromised agent would keep it, and use it for a day. A storage that does not hear this ends what is open later.
+     * Revokes a job's ticket, which a compromised agent could otherwise use for a day. A storage that misses this call closes
+     * the sessions later.
      *
-     * @return what the job has sent, as its storage has counted it; empty when that does not say
+     * @return the bytes uploaded, as counted by the storage; empty if unknown
      */
     private Optional<Long> endTicket(JobRecord job) {
         if (DeviceSettingsJobRunner.isOf(job)) {
-            return Optional.empty(); // a device has none
+            return Optional.empty(); // a device has no ticket
         }
         Job.Pair pair = job.job().pairs().getFirst();
         try {
             Identifier stored = job.isBackup() ? pair.output() : pair.input();
             Endpoint storage = StateQueries.in(log.state()).physical(stored).endpoint();
-            // Of a pool, the sum over the members that answer.
+            // For a pool, sum over the members that respond.
             List<String> stores =
                     PoolQueries.stores(log.state(), storage).stream()
                             .map(Endpoint::toString)
@@ -575,12 +578,12 @@ final class JobFinalizer {
                     .flatMap(Optional::stream)
                     .reduce(Long::sum);
         } catch (RemoteException | ApiException e) {
-            LOG.debug("The ticket of job {} is not ended: {}", job.id(), e.getMessage());
+            LOG.debug("Could not revoke the ticket of job {}: {}", job.id(), e.getMessage());
             return Optional.empty();
         }
     }
 
-    /** With the storage's number in the place of the agent's: quotas, the history and what DR lacks are sums of it. */
+    /** Replaces the agent's byte count with the storage's, because quotas, history and the DR backlog depend on it. */
     private static StateCommand.JobEnded counted(StateCommand.JobEnded ended, long sent) {
         return new StateCommand.JobEnded(
                 ended.job(),
@@ -617,7 +620,7 @@ final class JobFinalizer {
 
     private void acknowledge(JobRecord job) {
         if (job.isImport()) {
-            return; // no agent has it
+            return; // an import has no agent
         }
         try {
             Endpoint endpoint = JobPlanner.agentOf(StateQueries.in(log.state()), job);
@@ -629,7 +632,7 @@ final class JobFinalizer {
                                             .setJob(WireCodec.bytes(job.id()))
                                             .build());
         } catch (StatusRuntimeException | ApiException e) {
-            LOG.info("Job {} is not forgotten by its agent yet: {}", job.id(), e.getMessage());
+            LOG.info("Could not acknowledge the end of job {} to its agent: {}", job.id(), e.getMessage());
         }
     }
 

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which of its client's machines a job runs on. That is the one of the active site, unless a backup's output says otherwise: the other
- * machine is backed up for as long as it is in service. Pure.
+ * Determines whether a job runs on a client's own machine or on its stand-in. The active site's machine is the default; a
+ * backup's output may name the other machine, which is backed up for as long as it is in service. Pure.
  */
 public final class JobMachine {
     /** The param of a backup of the other machine. Its value is the backup's time, in epoch microseconds. */
@@ -45,7 +45,7 @@ public final class JobMachine {
         return isOther(job) ? lookup.resolvingAt(job.epoch().site().peer()) : lookup;
     }
 
-    /** The time of a backup that is no import. */
+    /** Returns a backup's point in time. Not for imports. */
     static long timeMicros(JobRecord backup) {
         return JobPlanner.location(backup.job())
                 .param(OTHER_MACHINE)

@@ -19,7 +19,7 @@ final class JobOrderFactory {
         this.peers = peers;
     }
 
-    /** The order of an open job, with its ticket. */
+    /** Returns the agent's order for an open job, with its ticket. */
     JobOrder of(StateQueries lookup, JobRecord job) throws RemoteException {
         if (job.isBackup()) {
             JobOrder.Builder order =
@@ -34,7 +34,7 @@ final class JobOrderFactory {
         CatalogRow row = peers.catalogRow(lookup, piece);
         JobOrder order =
                 JobPlanner.restoreOrder(lookup, job, row.record(), row.header(), peers.context());
-        // The dry run of a database reads the notes of its dump.
+        // A dry run of a database restore needs content: it reads the dump's metadata.
         boolean namesOnly =
                 order.getRestore().getDryRun()
                         && !Source.isNamed(Source.place(job.job().pairs().getFirst().output()));

@@ -52,10 +52,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JobPlanner {
 
-    /** The param of a restore's output for each source that its piece should have and does not. */
+    /** A param of a restore's output, repeated for each source that is missing from the backup. */
     private static final String WITHOUT = "without";
 
-    /** The param of a restore's output for the folder in the piece that stands for the target. */
+    /** A param of a restore's output: the folder in the backup that maps to the target. */
     private static final String FROM = "from";
 
     /** The method that reads a snapshot. A method's name is the first param. */
@@ -65,18 +65,17 @@ public final class JobPlanner {
     private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
     private static final Positional UNPRIVILEGED = new Positional("unprivileged");
 
-    /** What a backup may send when nothing is known of its client. */
+    /** A backup's upload limit if its client has no quota and no earlier backup. */
     private static final long MAX_JOB_BYTES = 16L << 40;
 
-    /** Pieces of a client that its next backup builds on: walking each costs its storage a little. */
+    /** How many earlier pieces a backup builds on. Limited because the storage must walk each one. */
     private static final int KNOWN_PIECES = 32;
 
-    /** The param of an output that lets its agent read another client's piece. It is long, and for no reader. */
+    /** A param of a restore's output that lets the agent read another client's piece. Long, so hidden from users. */
     private static final String GRANT = "grant";
 
     private JobPlanner() {}
 
-    /** What a job writes to, without the grant. */
     public static Identifier shown(Identifier output) {
         return new Identifier(
                 output.endpoint(),
@@ -87,7 +86,7 @@ public final class JobPlanner {
                 output.location());
     }
 
-    /** @throws ApiException when it is none */
+    /** @throws ApiException if the text is not a valid grant */
     public static Grant grant(String text) {
         try {
             return Grant.parseFrom(Base64.getUrlDecoder().decode(text));
@@ -126,7 +125,7 @@ public final class JobPlanner {
         return backup(lookup, client, source, List.of(), job, piece);
     }
 
-    /** @param parts absolute paths in {@code source} and named sources, to which the backup keeps; none for all of it */
+    /** @param parts the absolute paths in {@code source} and the named sources to back up; empty for all of {@code source} */
     static Job backup(
             StateQueries lookup,
             Client client,
@@ -157,7 +156,6 @@ public final class JobPlanner {
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
-    /** The same backup, with one more param of its output. */
     static Job withOutputParam(Job backup, String key, String value) {
         Identifier old = location(backup);
         List<Identifier.Param> params = new ArrayList<>(old.params());
@@ -167,12 +165,12 @@ public final class JobPlanner {
         return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
-    /** The same backup, read from a snapshot. */
+    /** Returns a copy of a backup job that reads from a snapshot. */
     public static Job fromSnapshot(Job backup) {
         Job.Pair pair = backup.pairs().getFirst();
         Identifier live = pair.input();
         if (Source.of(live).isPresent()) {
-            return backup; // its method says how it is read
+            return backup; // a named source's method decides how it is read
         }
         List<Identifier.Param> read =
                 Stream.concat(Stream.of(SNAP), live.params().stream().filter(p -> !p.equals(SNAP)))
@@ -189,7 +187,7 @@ public final class JobPlanner {
                 first, input.params().contains(SNAP) ? fromSnapshot(next) : next);
     }
 
-    /** The backup that has made a row, where the cluster state does not have it. */
+    /** Reconstructs the job that made a catalog row, for jobs that are not in the cluster state. */
     public static Job backupOf(CatalogRecord row, ClientResource client, UUID job) {
         List<Identifier.Param> read =
                 row.optional()
@@ -206,7 +204,7 @@ public final class JobPlanner {
                                 Identifier.parse(row.location()))));
     }
 
-    /** The piece that a backup makes: from the job's id, so that a repeated order names the same one. */
+    /** Derives a backup's piece id from its job id, so that a repeated order names the same piece. */
     public static UUID pieceFor(UUID job) {
         return Uuid7.of(
                 Uuid7.epochMillis(job),
@@ -215,8 +213,8 @@ public final class JobPlanner {
     }
 
     /**
-     * Paths as a piece has them, below its source. People also know them by their whole name on the client; the source
-     * itself is everything.
+     * Makes absolute include paths relative to the source. Returns an empty list, meaning everything, if one is the source
+     * itself.
      */
     static List<String> inPiece(String source, List<String> include) {
         String below = source.endsWith("/") ? source : source + "/";
@@ -253,8 +251,8 @@ public final class JobPlanner {
             params.add(NUMERIC_OWNERS);
         }
         if (ClientOwnership.haveAsked(job, target.id()) && !folder.equals(row.root())) {
-            // A data owner's copy would bring back, for all users, programs that were patched
-            // since.
+            // Otherwise a data owner's copy could give all users privileged programs that have
+            // since been patched.
             params.add(UNPRIVILEGED);
         }
         List<String> wanted =
@@ -273,7 +271,6 @@ public final class JobPlanner {
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
-    /** Whether a restore only says what it would do. */
     public static boolean isDryRun(Job restore) {
         return restore.pairs().getFirst().output().params().contains(DRY_RUN);
     }
@@ -286,7 +283,6 @@ public final class JobPlanner {
                 && !output.params().contains(DRY_RUN);
     }
 
-    /** Whether a restore keeps the numbers of users and groups. */
     static boolean hasNumericOwners(Job restore) {
         return restore.pairs().getFirst().output().params().contains(NUMERIC_OWNERS);
     }
@@ -300,9 +296,9 @@ public final class JobPlanner {
         return new Identifier(location.endpoint(), "READ", params, location.location());
     }
 
-    /** The backup that has made a piece, while the cluster state has it. */
+    /** Returns the backup job that made a piece, if it is still in the cluster state. */
     public static Optional<JobRecord> makerOf(ClusterState state, UUID piece) {
-        // Twice turned over, the bits are what they were.
+        // The derivation inverts bits, so applying it to a piece id yields the job id.
         return piece.version() == 7 && piece.variant() == 2
                 ? state.job(pieceFor(piece)).filter(job -> job.row().isPresent())
                 : Optional.empty();
@@ -323,8 +319,8 @@ public final class JobPlanner {
     }
 
     /**
-     * The catalog row of a backup, but for its size, root and counts, which the agent tells. It expires when
-     * the site that keeps longer lets it go.
+     * Builds a backup's catalog row. The caller supplies the size, root and counts that the agent reports. The expiry follows
+     * the longer of the two sites' retentions.
      */
     public static CatalogRecord row(
             StateQueries lookup, JobRecord job, long sizeBytes, Map<String, String> more) {
@@ -367,7 +363,7 @@ public final class JobPlanner {
                 time,
                 expiry,
                 sizeBytes,
-                // As it was ordered: the client may have moved to another catalog since.
+                // Use the job's catalog: the client may have moved to another one since.
                 pair.output().param("catalog").orElseGet(() -> lookup.catalog(client).name()),
                 optional);
     }
@@ -380,7 +376,7 @@ public final class JobPlanner {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Where alone a piece is kept, as the end of a message about reading it; empty when both sites have it. */
+    /** Returns a suffix for read errors that names the only site that keeps a piece; empty if both do. */
     public static String keptOnly(StateQueries lookup, UUID piece) {
         return lookup.keeper(piece)
                 .map(site ->
@@ -390,7 +386,7 @@ public final class JobPlanner {
                 .orElse("");
     }
 
-    /** The order to the client's agent, with every address as it is dialled now. */
+    /** Builds the order for the client's agent, with all addresses resolved. */
     static JobOrder backupOrder(StateQueries lookup, JobRecord job, RequestContext context) {
         Job.Pair pair = job.job().pairs().getFirst();
         Chunking chunking = lookup.mbr().chunking();
@@ -441,10 +437,10 @@ public final class JobPlanner {
                 .build();
     }
 
-    /** Whether a backup of this input is one of all sources that its client has now. */
+    /** Whether a backup of this input includes all current sources of its client. */
     public static boolean covers(Identifier input, ClientResource client) {
         if (input.params().isEmpty() && client.sources().equals(List.of(input.location()))) {
-            return true; // the usual case, which a status asks of every client
+            return true; // fast path: the status checks every client
         }
         List<String> parts = parts(input);
         return covers(parts.isEmpty() ? List.of(Source.place(input)) : parts, client);
@@ -456,12 +452,12 @@ public final class JobPlanner {
                         sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
     }
 
-    /** The several sources of a backup's input; none where it is all of its location. */
+    /** Returns the sources listed in a backup's input; empty if it backs up its whole location. */
     static List<String> parts(Identifier input) {
         return Source.several(input);
     }
 
-    /** The sources that a restore's piece should have, and does not have whole. */
+    /** Returns the sources that are missing or incomplete in a restore's backup. */
     static List<String> without(JobRecord restore) {
         return values(restore.job().pairs().getFirst().output(), WITHOUT);
     }
@@ -474,8 +470,8 @@ public final class JobPlanner {
     }
 
     /**
-     * A pattern as an agent reads it, which counts one that begins with a slash from the input's location on. People mean
-     * one from a source on, of which there may be several in the location, or the whole path on the client.
+     * Rewrites an exclude pattern for the agent, which anchors a leading slash at the input's location. Users mean it either
+     * relative to each source, or as an absolute path on the client.
      */
     static Stream<String> below(String location, List<String> sources, String pattern) {
         String again = pattern.startsWith("!") ? "!" : "";
@@ -498,12 +494,11 @@ public final class JobPlanner {
                 : fromEach;
     }
 
-    /** A path as a pattern that fits nothing else. */
     private static String literal(String path) {
         return path.replaceAll("[\\\\*?\\[\\]{}]", "\\\\$0");
     }
 
-    /** The order to the target's agent. It reads where the piece is kept. */
+    /** Builds the order for the target's agent, which reads from a site that keeps the piece. */
     static JobOrder restoreOrder(
             StateQueries lookup,
             JobRecord job,
@@ -551,7 +546,7 @@ public final class JobPlanner {
                 .build();
     }
 
-    /** The agent that does a job: the head of its client's identifier, as dialled now. */
+    /** Returns the resolved address of the agent that runs a job. */
     public static Endpoint agentOf(StateQueries lookup, JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
         Identifier own = job.isBackup() ? pair.input() : pair.output();
@@ -571,7 +566,7 @@ public final class JobPlanner {
                                 "Create the client again, or start another job"));
     }
 
-    /** Refuses what an agent could not open: another client's piece without a grant. */
+    /** Refuses a restore of another client's piece without a grant, which the agent could not decrypt. */
     public static void requireReadable(CatalogRecord row, Client reader, @Nullable String grant) {
         if (grant != null) {
             var _ = grant(grant);
@@ -590,7 +585,7 @@ public final class JobPlanner {
         }
     }
 
-    /** The present dedup domain of a piece's client, for a ticket to read. Only the piece's header says which one it was sealed in. */
+    /** Returns the current domain key of a piece's client, for a read ticket. Only the piece's header names its original domain. */
     public static DomainKeyResource keyOf(StateQueries lookup, CatalogRecord row) {
         return lookup.client(row.client())
                 .map(lookup::key)
@@ -605,7 +600,7 @@ public final class JobPlanner {
                                 "Create the client again under the same id"));
     }
 
-    /** What the agent of a backup may do with the storage: all but for whom it is signed ({@link NodeRpcClients}). */
+    /** Builds a backup's storage ticket. {@link NodeRpcClients} adds the storage and signs it. */
     static TicketBody.Builder backupTicket(StateQueries lookup, JobRecord job) {
         Client client = clientOf(lookup, job);
         CatalogRecord row = row(lookup, job, 0, Map.of());
@@ -613,7 +608,7 @@ public final class JobPlanner {
                 job.isLog()
                         ? NamedSourcePlanner.earlier(lookup.state(), job, row)
                         : known(lookup.state(), job).toList();
-        // Of one that failed, nobody but the agent has seen a number.
+        // Skip failed backups, whose sizes are unverified.
         long newest =
                 before.stream()
                         .filter(j -> j.state().isComplete())
@@ -629,8 +624,7 @@ public final class JobPlanner {
                 .setMaxBytes(
                         ClientUploadQuota.of(lookup, client, job.openedMicros())
                                 .map(quota -> quota.left(client.view().name()))
-                                .orElse(MAX_JOB_BYTES + 4 * newest)) // bounded numbers: see
-                // AgentReportTruncator
+                                .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see AgentReportTruncator
                 .setPiece(WireCodec.bytes(row.piece()))
                 .setFields(fields(row));
     }
@@ -643,13 +637,13 @@ public final class JobPlanner {
                 .limit(backup.isLog() ? Long.MAX_VALUE : KNOWN_PIECES);
     }
 
-    /** What an agent may do with the storage that it reads one piece from. */
+    /** Builds a ticket that lets an agent read one piece. */
     public static TicketBody.Builder readTicket(
             UUID job, Client reader, UUID domain, ChunkId header) {
         return ticket(job, reader, domain, Purpose.RESTORE, List.of(header));
     }
 
-    /** The same where it reads names, and no content. */
+    /** Builds a ticket that lets an agent list the file names of pieces, but not read their content. */
     public static TicketBody.Builder namesTicket(
             Client reader, UUID domain, List<ChunkId> headers) {
         return ticket(UUID.randomUUID(), reader, domain, Purpose.RESTORE, headers)

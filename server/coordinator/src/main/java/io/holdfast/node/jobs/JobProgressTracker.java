@@ -37,19 +37,22 @@ public final class JobProgressTracker {
     static final int MAX_JOBS = 500;
     static final int MAX_LINES = 5_000;
 
-    /** What the lines of one job may take in memory, in bytes. */
+    /** The memory limit for one job's log lines. */
     static final int MAX_JOB_BYTES = 4 << 20;
 
-    /** The same of all lines in memory: more than those of one client's running jobs, which would else be read repeatedly. */
+    /**
+     * The memory limit for all log lines. Exceeds what one client's running jobs can use, or their logs would be reloaded
+     * repeatedly.
+     */
     static final long MAX_BYTES = 24L << 20;
 
-    /** Logs that take more leave the memory first. */
+    /** Logs above this size are evicted from memory first. */
     private static final int LONG_BYTES = 256 << 10;
 
-    /** The same of all files but the short ones. */
+    /** The limit for all log files together, not counting small ones. */
     private static final long MAX_DISK_BYTES = 1L << 30;
 
-    /** A file of no more bytes takes a block of the disk anyway. */
+    /** Files up to this size are never emptied, because they occupy one disk block anyway. */
     private static final int SHORT_BYTES = 4096;
 
     private static final JobView.LogLine REMOVED =
@@ -58,7 +61,6 @@ public final class JobProgressTracker {
                     "",
                     "Lines were removed here: the logs of all jobs took too much of this node's disk");
 
-    /** Of a line, beside its characters. */
     private static final int LINE_BYTES = 150;
 
     private static final Logger LOG = LoggerFactory.getLogger(JobProgressTracker.class);
@@ -67,13 +69,12 @@ public final class JobProgressTracker {
     private final long mostOnDisk;
     private final InstantSource clock;
 
-    /** Those that were asked for last are the last ones. */
+    /** In access order, least recently used first. */
     private final LinkedHashMap<UUID, TrackedJob> jobs = new LinkedHashMap<>(64, 0.75f, true);
 
-    /** What all lines in memory take. */
     private long bytes;
 
-    /** Bytes that are written before the files are added up again. */
+    /** How many more bytes may be written before disk usage is checked again. */
     private long untilLook;
 
     private int running;
@@ -92,7 +93,7 @@ public final class JobProgressTracker {
         }
     }
 
-    /** What was heard of one job. */
+    /** The progress, outcome and log received for one job. */
     static final class TrackedJob {
         private Progress progress = Progress.getDefaultInstance();
         private @Nullable Outcome outcome;
@@ -111,7 +112,7 @@ public final class JobProgressTracker {
             bytes = lines.stream().mapToLong(JobProgressTracker::bytes).sum();
         }
 
-        /** Whether the line follows what has been told since the agent was attached to. */
+        /** Whether the agent is replaying a stored line. If so, advances the replay position past it. */
         private boolean tellsAgain(JobView.LogLine line) {
             for (int i = told; i < lines.size(); i++) {
                 if (lines.get(i).equals(line)) {
@@ -123,7 +124,7 @@ public final class JobProgressTracker {
         }
     }
 
-    /** A copy of what was heard. */
+    /** A snapshot of a job's progress, outcome and log. */
     public record View(
             Progress progress,
             @Nullable Outcome outcome,
@@ -132,7 +133,7 @@ public final class JobProgressTracker {
             double seconds,
             List<JobView.LogLine> lines) {}
 
-    /** The agent of a job is being attached to, with these physical identifiers. */
+    /** Records a job's physical identifiers on attaching to its agent, which then replays its log. */
     synchronized void attach(UUID job, String input, String output) {
         TrackedJob heard = heard(job);
         heard.input = input;
@@ -140,7 +141,7 @@ public final class JobProgressTracker {
         heard.told = 0;
     }
 
-    /** Whether this process has heard how the job ended, and so all of its log. */
+    /** Whether this process has received the job's outcome, and therefore its whole log. */
     public synchronized boolean heardEnd(UUID job) {
         TrackedJob heard = jobs.get(job);
         return heard != null && heard.outcome != null;
@@ -154,7 +155,7 @@ public final class JobProgressTracker {
                         clock.millis(), progress.getBytesRead(), progress.getBytesNew()));
     }
 
-    /** Its counts over time; none of a job that this process did not follow. */
+    /** Returns a job's byte counts over time; empty if this process did not follow the job. */
     public synchronized List<JobSearchApi.Sample> samples(UUID job) {
         TrackedJob heard = jobs.get(job);
         return heard == null ? List.of() : heard.samples.all();
@@ -162,8 +163,8 @@ public final class JobProgressTracker {
 
     public synchronized void outcome(UUID job, Outcome outcome) {
         TrackedJob heard = heard(job);
-        // Its numbers and its message alone: the rest is as large as an agent likes, and is not
-        // shown.
+        // Keep only the counts and the message: the rest is not shown, and the agent controls its
+        // size.
         heard.outcome =
                 outcome.toBuilder()
                         .clearPieceHeader()
@@ -179,7 +180,7 @@ public final class JobProgressTracker {
         add(job, new JobView.LogLine(line.getLevel().name(), line.getPath(), line.getMessage()));
     }
 
-    /** The job cannot end without somebody who does not answer: its phase says so, and, once, its log. */
+    /** Shows in a job's phase, and once in its log, that it is waiting for an unreachable service. */
     synchronized void waits(UUID job, String whom, Exception why) {
         TrackedJob heard = heard(job);
         String phase = JobView.Progress.WAITS + whom;
@@ -204,7 +205,7 @@ public final class JobProgressTracker {
         heard.progress = heard.progress.toBuilder().clearPhase().build();
     }
 
-    /** Keeps so many jobs in memory beside the {@value #MAX_JOBS}. */
+    /** Raises the limit of {@value #MAX_JOBS} jobs in memory by the number of running jobs. */
     synchronized void makeRoomFor(int runningJobs) {
         running = runningJobs;
     }
@@ -224,7 +225,7 @@ public final class JobProgressTracker {
         }
         if (heard.lines.size() >= MAX_LINES || heard.bytes + bytes(line) > MAX_JOB_BYTES) {
             heard.dropped++;
-            heard.told = heard.lines.size(); // what comes next is new, too
+            heard.told = heard.lines.size(); // later lines are not replays either
             return;
         }
         heard.lines.add(line);
@@ -259,7 +260,7 @@ public final class JobProgressTracker {
         return (json.print() + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Empties the longest logs while all take too much, so a compromised agent pushes out its own. */
+    /** Empties the largest logs until all fit, so that a compromised agent evicts only its own. */
     private void makeRoom() throws IOException {
         record Log(File file, long bytes, long millis) {}
         List<Log> logs;
@@ -292,7 +293,7 @@ public final class JobProgressTracker {
         return heard;
     }
 
-    /** Their lines are on disk. The long ones go first, so a compromised agent pushes out its own. */
+    /** Evicts jobs from memory; their lines stay on disk. Large logs go first, so that a compromised agent evicts only its own. */
     private void forgetOldest() {
         Iterator<TrackedJob> oldest = jobs.values().iterator();
         for (int left = jobs.size(); bytes > MAX_BYTES && left > 1; left--) {
@@ -307,17 +308,16 @@ public final class JobProgressTracker {
         }
     }
 
-    /** What all lines in memory take. */
     synchronized long bytes() {
         return bytes;
     }
 
-    /** What was heard of a job; of one that this process did not follow, its lines from disk. Running jobs do not wait for those. */
+    /** Returns a job's snapshot. If the job is not in memory, reads its log from disk without holding the lock. */
     public View view(UUID job) {
         return inMemory(job).orElseGet(() -> unheard(fromDisk(job)));
     }
 
-    /** The same for who shows no lines: no file is read. */
+    /** Like {@link #view}, but never reads the log file. */
     public View brief(UUID job) {
         return inMemory(job).orElseGet(() -> unheard(List.of()));
     }
@@ -347,8 +347,8 @@ public final class JobProgressTracker {
     }
 
     /**
-     * One log of what two nodes heard of a job: the longer one, then what only the other has. Whoever
-     * followed the job to its end has all that the agent told.
+     * Merges two nodes' logs of a job: the longer one, then the lines that only the other has. The node that followed the job
+     * to its end has all of the agent's lines.
      */
     public static List<JobView.LogLine> join(
             List<JobView.LogLine> one, List<JobView.LogLine> other) {

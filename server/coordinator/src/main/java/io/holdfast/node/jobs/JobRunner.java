@@ -44,17 +44,17 @@ import org.slf4j.LoggerFactory;
  * to the catalog and to Raft before the agent may discard it. Orders are rebuilt from the cluster state, so a new leader attaches
  * to running jobs. Each job has a virtual thread, and runs once it has its {@link JobSlots}. A job
  * whose agent ignores a stop request or stops reporting is ended without it ({@link AgentTimeouts}). A job takes a slot only once
- * its agent responds, so dead agents delay others by at most ten seconds per {@value #MAX_CALLED} unreachable machines.
+ * its agent responds, so dead agents delay others by at most ten seconds per {@value #MAX_CONCURRENT_PROBES} unreachable machines.
  */
 public final class JobRunner implements AutoCloseable {
-    /** Backups whose agents are being called: each takes a connection. */
+    /** Limits the backups whose agents are being contacted, because each needs a connection. */
     private static final int MAX_CALLED = 512;
 
     private static final Duration CALL = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
 
-    /** Enough for an agent that a script has started just before. */
+    /** Long enough for an agent that a script has only just started. */
     private static final Duration NEW_AGENT_LOST_AFTER = Duration.ofSeconds(5);
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
@@ -68,7 +68,7 @@ public final class JobRunner implements AutoCloseable {
     private final ImportTracker imports;
     private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
 
-    /** Left to the next leader. */
+    /** Jobs that this node failed to end. They are left to the next leader. */
     private final Set<UUID> stuck = ConcurrentHashMap.newKeySet();
 
     private final StorageCapacityCache capacities;
@@ -79,17 +79,17 @@ public final class JobRunner implements AutoCloseable {
     private final Preparation preparation;
     private volatile boolean working;
 
-    /** How long an agent may be silent, or answer with a higher epoch that no node tells of. */
+    /** How long an agent may be unreachable, or claim a higher epoch that no node confirms, before its job fails. */
     private final Supplier<Duration> agentLostAfter;
 
-    /** What is done with a job's agent before it is given the order. */
+    /** A step that runs before a job's order is sent to its agent. */
     public interface Preparation {
         /**
-         * Does it; may be repeated. Ends early when the thread's gRPC {@link Context} is cancelled.
+         * Must be idempotent, and return early when the thread's gRPC {@link Context} is cancelled.
          *
-         * @param log takes lines for the job's log
-         * @throws RemoteException when it is to be tried again
-         * @throws ApiException when the job cannot run
+         * @param log receives lines for the job's log
+         * @throws RemoteException if the step should be retried
+         * @throws ApiException if the job cannot run
          */
         void prepare(JobRecord job, Consumer<LogLine> log)
                 throws RemoteException, InterruptedException;
@@ -99,10 +99,10 @@ public final class JobRunner implements AutoCloseable {
     private static final class Follower {
         final AgentTimeouts patience = new AgentTimeouts(System.nanoTime());
 
-        /** Taken by whoever ends the job: the agent's outcome, or this node without it. */
+        /** Ensures that the job is ended only once, either by the agent's outcome or by a timeout. */
         final AtomicBoolean ends = new AtomicBoolean();
 
-        /** From its agent's first answer until it leaves its slot. */
+        /** True from the agent's first response until the job releases its slot. */
         volatile boolean atWork;
 
         volatile boolean reads;
@@ -110,10 +110,10 @@ public final class JobRunner implements AutoCloseable {
         /** See {@link JobRunner#failFast}. */
         volatile boolean failsFast;
 
-        /** Null while it does not wait. */
+        /** Null unless the job is waiting. */
         volatile @Nullable WaitReason waitsFor;
 
-        // These four are of its own thread.
+        // These four fields are confined to the job's thread.
         boolean hasSlot;
         boolean hasBegun;
         boolean isPrepared;
@@ -146,7 +146,7 @@ public final class JobRunner implements AutoCloseable {
 
     /**
      * @param alarms receives alarms about false reports from agents
-     * @param commands the right to command agents, which a paused process may have lost
+     * @param mayCommand whether this node may command agents; a paused process may have lost that right
      */
     public JobRunner(
             RaftClusterStateStore log,
@@ -190,7 +190,7 @@ public final class JobRunner implements AutoCloseable {
         this.imports = new ImportTracker(journal);
     }
 
-    /** Takes the reports of imports, which no agent runs. */
+    /** Returns the receiver of import reports. Imports do not run on an agent. */
     public ImportTracker imports() {
         return imports;
     }
@@ -226,7 +226,7 @@ public final class JobRunner implements AutoCloseable {
                 });
     }
 
-    /** Fails a followed job within seconds if nothing listens at its agent's address: that agent has never worked, or roams. */
+    /** Makes a job fail within seconds if nothing listens at its agent's address. For new and roaming agents. */
     public void failFast(UUID job) {
         Follower follower = running.get(job);
         if (follower != null) {
@@ -239,7 +239,7 @@ public final class JobRunner implements AutoCloseable {
         stop(job, CancelRequest.Reason.ON_REQUEST);
     }
 
-    /** Asks the agent of an open job to stop it, because another one will go on with it. */
+    /** Asks the agent to stop a job, so that a successor job can continue it. */
     public void checkpoint(JobRecord job) throws RemoteException {
         stop(job, CancelRequest.Reason.CHECKPOINT);
     }
@@ -276,9 +276,9 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** Ends the jobs whose agents have used up their time, or are revoked. Called repeatedly. */
+    /** Ends the jobs whose agents have timed out or were revoked. Called periodically. */
     void endOverdue(long nowNanos) {
-        peers.cutRevoked(); // their jobs dial again, and refuse who answers
+        peers.cutRevoked(); // their jobs reconnect, and reject the revoked agent
         slots.refresh();
 
         for (Map.Entry<UUID, Follower> entry : running.entrySet()) {
@@ -315,13 +315,13 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** Whether a job has a slot, or waits for one: its agent has answered, and is not done. */
+    /** Whether a job's agent has responded and is not done, so that the job holds or awaits a slot. */
     public boolean isAtWork(UUID job) {
         Follower follower = running.get(job);
         return follower != null && follower.atWork;
     }
 
-    /** Whether a job's agent has reported that it reads. */
+    /** Whether a job's agent has reported reading any data. */
     public boolean isReading(UUID job) {
         Follower follower = running.get(job);
         return follower != null && follower.reads;
@@ -342,7 +342,7 @@ public final class JobRunner implements AutoCloseable {
         return running.isEmpty();
     }
 
-    /** Follows what is open and not followed: the opening of a job may be known only later. */
+    /** Follows all open jobs, including those whose opening this node learned of late. */
     void followAll() {
         log.state().openJobs().stream()
                 .map(JobRecord::id)
@@ -387,7 +387,7 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** An open job that nobody can end would hold up every switchover. */
+    /** Fails a job after an unexpected exception, because a job that stays open would block every switchover. */
     private void giveUp(UUID id, RuntimeException why) {
         try {
             Optional<JobRecord> job =
@@ -426,17 +426,17 @@ public final class JobRunner implements AutoCloseable {
                 }
                 if (!follower.hasSlot) {
                     takeSlot(record.get(), follower, slot);
-                    continue; // it may have ended meanwhile
+                    continue; // the job may have ended meanwhile
                 }
                 if (!follower.isPrepared) {
                     long from = System.nanoTime();
                     prepare(record.get(), follower);
                     follower.silentSince += System.nanoTime() - from;
                     follower.isPrepared = true;
-                    continue; // the same
+                    continue; // the job may have ended meanwhile
                 }
                 Outcome outcome = order(record.get(), follower);
-                follower.leave(slot); // a silent catalog holds up its own clients alone
+                follower.leave(slot); // so that an unreachable catalog delays only its own clients
                 if (follower.ends.compareAndSet(false, true)) {
                     ends.end(record.get(), believed(record.get(), outcome, follower));
                 }
@@ -456,7 +456,7 @@ public final class JobRunner implements AutoCloseable {
                         record.get(), StateQueries.in(log.state()).readable("" + e.getMessage()));
                 return;
             } catch (HigherEpoch e) {
-                // Which epoch it is, only nodes say, and they are asked all the time.
+                // Only nodes are trusted about the epoch, and they are polled continuously.
                 if (System.nanoTime() - follower.silentSince > agentLostAfter.get().toNanos()) {
                     refuseOvertaken(record.get(), e);
                     return;
@@ -480,7 +480,7 @@ public final class JobRunner implements AutoCloseable {
                     return;
                 }
                 if (follower.hasBegun) {
-                    Thread.sleep(RETRY_PAUSE); // it may be at work, so it keeps its slot
+                    Thread.sleep(RETRY_PAUSE); // the agent may still be working, so the job keeps its slot
                 } else {
                     if (unreached) {
                         follower.waitsFor = WaitReason.AGENT;
@@ -493,7 +493,10 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** A job that is stopped meanwhile is still ordered, once its agent knows that it is over: a leader before may have begun it. */
+    /**
+     * If the job is stopped meanwhile, notifies the agent. The order is still sent, since an earlier leader may have started
+     * it.
+     */
     private void prepare(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
         Context before = follower.preparing.attach();
@@ -520,7 +523,7 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** Waits for a slot, if the agent is there. The time in a queue is not its silence. */
+    /** Probes the agent, then waits for a slot. Time spent queueing does not count towards the agent's timeout. */
     private void takeSlot(JobRecord job, Follower follower, JobSlots.Claim slot)
             throws RemoteException, InterruptedException {
         boolean queues = job.isBackup(); // dead agents delay no restore
@@ -547,7 +550,7 @@ public final class JobRunner implements AutoCloseable {
         goesOn(job.id(), follower);
     }
 
-    /** Calls the agent. A refusal is an answer: the order will meet it, too. */
+    /** Also serves as the reachability probe. A refusal counts as reachable, and is reported when the order is sent. */
     private boolean isOldAgent(JobRecord job) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(StateQueries.in(log.state()), job);
         try {
@@ -563,7 +566,7 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** The stream broke after the agent had said something: attach again, the silence starts anew. */
+    /** The event stream broke after the agent had responded. The runner reattaches and restarts the agent's timeout. */
     private static final class Followed extends RuntimeException {
         Followed(Throwable cause) {
             super(cause);
@@ -679,7 +682,6 @@ public final class JobRunner implements AutoCloseable {
         return new JobOrderFactory(peers).of(lookup, job);
     }
 
-    /** The state of a job as it is shown. */
     public static JobView.State stateOf(JobState state) {
         return JobView.State.valueOf(state.name());
     }

@@ -51,10 +51,10 @@ public final class JobScheduler {
 
     private static final int SAMPLES = 3;
 
-    /** A round comes every second. After a longer pause, what became due meanwhile was missed. */
+    /** Rounds run every second, so a longer gap means that starts were missed. Also the interval of the full scan. */
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
-    /** How far back a missed start is looked for, the nearest first. */
+    /** The growing spans in which a missed start is searched. */
     private static final List<Duration> BACK =
             List.of(
                     Duration.ofHours(1),
@@ -80,8 +80,8 @@ public final class JobScheduler {
     private final Function<Endpoint, StorageCapacity> capacities;
 
     /**
-     * @param isAtWork whether a job's agent has answered and is not done
-     * @param isReading whether a job has got past its start
+     * @param isAgentActive whether a job's agent has responded and is not done
+     * @param isReading whether a job has begun to read its source
      * @param isConnected whether a roaming client can be reached
      */
     public JobScheduler(
@@ -111,7 +111,7 @@ public final class JobScheduler {
         return waiting.waits().stream();
     }
 
-    /** Queues what became due since the last round, and starts as many as there are places for. */
+    /** Queues the backups that became due since the last round, and starts as many as there are slots for. */
     public synchronized void round() {
         Instant now = clock.instant();
         Instant last = checked;
@@ -134,7 +134,7 @@ public final class JobScheduler {
             waiting.clear();
             backed(lookup).forEach(client -> makeUp(lookup, turns, client));
         }
-        // A survivor answers some time after the failover, or after its own outage.
+        // A survivor appears only some time after the failover, or after its own outage.
         Set<UUID> before = survivors;
         survivors = lookup.state().survivors();
         survivors.stream()
@@ -166,7 +166,7 @@ public final class JobScheduler {
         return lookup.clients().stream().filter(client -> isBacked(lookup, client));
     }
 
-    /** Whether it waits in the queue for its schedule. A roaming client is due only while it is connected. */
+    /** Whether a client is backed up by the regular schedule. Roaming clients are not: they are due only while connected. */
     private static boolean isBacked(StateQueries lookup, Client client) {
         return lookup.unbacked(client, lookup.state().epoch().site()).isEmpty()
                 && !roams(lookup, client);
@@ -193,7 +193,7 @@ public final class JobScheduler {
         return due;
     }
 
-    /** Lets a client wait for its turn at one start of its schedule. */
+    /** Queues a client's backup for one start of its schedule. */
     private void queue(StateQueries lookup, BackupStartTimes turns, Client client, Instant due) {
         ScheduleResource schedule = schedule(lookup, client).orElseThrow();
         Optional<Instant> window = schedule.window().map(_ -> due);
@@ -228,7 +228,7 @@ public final class JobScheduler {
                         !hasWindow
                                 || window.filter(opened -> !dueOf(job).isBefore(opened))
                                         .isPresent())
-                // A millisecond later: another job, and the same one for every leader.
+                // One millisecond later gives a new job id, and the same one on every leader.
                 .ifPresent(job ->
                         waiting.add(
                                 new DueBackup(
@@ -246,7 +246,7 @@ public final class JobScheduler {
         }
     }
 
-    /** Whether a change of epoch has ended a backup, or has left its piece at the other site; and no good one has followed. */
+    /** Whether an epoch change interrupted a backup or stranded it at the other site, and no good backup has followed. */
     static boolean isLost(ClusterState state, JobRecord job) {
         boolean interrupted =
                 job.state() == JobState.CANCELLED
@@ -260,7 +260,6 @@ public final class JobScheduler {
                 && state.backedMicros(job.client()).orElse(0L) <= job.openedMicros();
     }
 
-    /** The client's scheduled backup that began last. */
     private static Optional<JobRecord> lastScheduled(StateQueries lookup, Client client) {
         return lookup.state().jobsOf(client.id()).stream()
                 .filter(job -> isOfSchedule(job.id(), client.id()))
@@ -271,7 +270,7 @@ public final class JobScheduler {
         return Instant.ofEpochMilli(Uuid7.epochMillis(job.id()));
     }
 
-    /** The backups that the RPO of a policy asks for now. No window holds these back. */
+    /** Returns the backups that are needed now to meet an RPO. They ignore backup windows. */
     private static List<DueBackup> forRpo(StateQueries lookup, Instant now) {
         Map<UUID, RpoCompliance> points =
                 RpoCompliance.all(lookup, ChronoUnit.MICROS.between(Instant.EPOCH, now));
@@ -280,7 +279,8 @@ public final class JobScheduler {
             RpoCompliance point = points.get(client.id());
             if (point != null && !point.busy()) {
                 Instant due = Instant.EPOCH.plus(point.dueMicros(), ChronoUnit.MICROS);
-                // The scheduled one may be a full one, and does as well.
+                // Prefer a scheduled backup that is due soon: it may be a full one, and also meets
+                // the RPO.
                 Instant soon = now.plus(point.takes().multipliedBy(5).dividedBy(4)).plusSeconds(60);
                 if (!due.isAfter(now) && due(lookup, client, now, soon).isEmpty()) {
                     turns.add(
@@ -291,7 +291,7 @@ public final class JobScheduler {
         return turns;
     }
 
-    /** The newest start of a schedule after one moment and until another. */
+    /** Returns a schedule's last start in {@code (since, now]}. */
     public static Optional<Instant> newest(ScheduleResource schedule, Instant since, Instant now) {
         for (Duration back : BACK) {
             Instant from = now.minus(back).isAfter(since) ? now.minus(back) : since;
@@ -313,7 +313,7 @@ public final class JobScheduler {
         return schedule(lookup, client).flatMap(s -> due(s, since, now));
     }
 
-    /** The first start of a schedule after one moment and until another. */
+    /** Returns a schedule's first start in {@code (since, now]}. */
     public static Optional<Instant> due(ScheduleResource schedule, Instant since, Instant now) {
         return Optional.ofNullable(
                         schedule.cron().next(ZonedDateTime.ofInstant(since, schedule.zone())))
@@ -321,7 +321,7 @@ public final class JobScheduler {
                 .filter(next -> !next.isAfter(now));
     }
 
-    /** A rehearsal takes minutes: the schedules go on beside it. */
+    /** Uses a separate thread, because a rehearsal takes minutes. */
     private void rehearse(StateQueries lookup, UUID schedule, Instant due) {
         UUID id =
                 Uuid7.of(
@@ -350,13 +350,12 @@ public final class JobScheduler {
         }
     }
 
-    /** The job of a firing. */
+    /** Derives a scheduled backup's job id, which is the same on every leader. */
     public static UUID jobId(UUID client, long dueMillis) {
         return Uuid7.of(
                 dueMillis, client.getMostSignificantBits(), client.getLeastSignificantBits());
     }
 
-    /** Whether a schedule has started a job of a client. */
     static boolean isOfSchedule(UUID job, UUID client) {
         return job.version() == 7 && job.equals(jobId(client, Uuid7.epochMillis(job)));
     }
@@ -371,8 +370,7 @@ public final class JobScheduler {
         } catch (ApiException e) {
             if (e.kind() == ApiException.Kind.UNAVAILABLE
                     || e.kind() == ApiException.Kind.UNKNOWN) {
-                led = null; // as after an election: the next round finds in the record who has no
-                // job
+                led = null; // as after an election, the next round finds the clients without a job
             }
             LOG.warn(
                     "Scheduled backup of {} was not started: {}",

@@ -13,21 +13,21 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The places that running jobs take, each given in the order of asking. Backups and restores share none. Thread-safe. */
+/** Limits the number of running jobs. Slots are granted in FIFO order; backups and restores have separate ones. Thread-safe. */
 final class JobSlots {
-    /** The running backups of one client, and its running restores: one whose agent never ends a job takes no more. */
+    /** Applies to backups and restores separately. Bounds the slots held by an agent that never ends its jobs. */
     static final int PER_CLIENT = 4;
 
-    /** Their uploads cannot wait for grants, so each needs one of a storage's few write streams. */
+    /** Agents of 0.2 cannot wait for upload grants, so each needs one of a storage's few write streams. */
     static final int OLD_AGENTS = 16;
 
-    /** The backups that this process follows at once, each with a connection, its progress and its log. */
+    /** Scales with the heap, because each running backup needs a connection, its progress and its log. */
     static final int OF_LEADER =
             Math.clamp(Runtime.getRuntime().maxMemory() / 500_000, 64, 100_000);
 
     private record Key<T>(T owner, boolean backup) {}
 
-    /** A semaphore whose number of places can change. */
+    /** A fair semaphore whose number of permits can change. */
     private static final class Places extends Semaphore {
         private int size;
 
@@ -53,7 +53,7 @@ final class JobSlots {
         this.capacities = capacities;
     }
 
-    /** Lets waiting jobs have the places that their storages have gained. */
+    /** Applies changed storage capacities wherever jobs are waiting. */
     void refresh() {
         storages.forEach((key, places) -> {
             if (places.hasQueuedThreads()) {
@@ -67,7 +67,7 @@ final class JobSlots {
         return storage.backup ? capacity.backups() : capacity.restores();
     }
 
-    /** The places of one job. For one thread. */
+    /** The slots held by one job. Confined to one thread. */
     final class Claim implements AutoCloseable {
         private final boolean backup;
         private final Consumer<WaitReason> waits;
@@ -76,8 +76,8 @@ final class JobSlots {
         private @Nullable Thread waiter;
 
         /**
-         * @param waits is told why, before this claim blocks
-         * @param stopped once cancelled, the claim waits no more: a job needs no place to end
+         * @param onWait receives the reason before this claim blocks
+         * @param stopContext cancelling it ends the wait, since a job needs no slot in order to end
          */
         Claim(boolean backup, Consumer<WaitReason> waits, Context stopped) {
             this.backup = backup;
@@ -112,7 +112,7 @@ final class JobSlots {
         }
 
         private void take(Places places, WaitReason reason) throws InterruptedException {
-            // Unlike tryAcquire(), this overtakes nobody.
+            // Unlike tryAcquire(), the timed form respects fairness.
             if (places.tryAcquire(0, TimeUnit.SECONDS) || await(places, reason)) {
                 held.push(places);
             }
@@ -144,7 +144,7 @@ final class JobSlots {
             }
         }
 
-        /** Frees its places; it may take new ones. */
+        /** Releases all slots. The claim can be reused. */
         @Override
         public void close() {
             while (!held.isEmpty()) {

@@ -16,13 +16,13 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * A backup that came back from a lost site after the client's other machine had entered service without it. A restore on the way home
- * would overwrite its changes. Pure.
+ * A backup that came back from a lost site after the client's other machine had entered service without it. A restore at
+ * failback would overwrite its changes. Pure.
  *
- * @param sources those for which its machine has not been in service since
+ * @param sources the sources for which the backup's machine has not been in service since
  */
 public record LateBackup(CatalogRecord row, List<String> sources) {
-    /** The newest one of each client. */
+    /** Returns the newest late backup of each client. */
     public static Stream<LateBackup> all(ClusterState state) {
         return state.reports().isEmpty()
                 ? Stream.empty()
@@ -31,7 +31,7 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
                         .flatMap(client -> of(state, client.id()).limit(1));
     }
 
-    /** Those of a client, newest first. WAL is left out: that of any interrupted job counts as recovered. */
+    /** Returns a client's late backups, newest first. Excludes WAL backups, which count as recovered after any interruption. */
     public static Stream<LateBackup> of(ClusterState state, UUID client) {
         return state.jobsOf(client).stream()
                 .filter(job -> job.recovered() && job.isLiveBackup() && job.expiredMicros() == 0)
@@ -59,9 +59,8 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
     }
 
     /**
-     * The time of the newest backup of a source that was available at a moment; 0 if there was none. A newer one that comes back is late.
-     *
-     * @param machine whose backups count
+     * Returns the time of a machine's newest backup of a source that was available at {@code atMicros}; 0 if there was none. A
+     * newer backup that is recovered afterwards is late.
      */
     public static long knownMicros(
             ClusterState state, UUID client, Site machine, String source, long atMicros) {

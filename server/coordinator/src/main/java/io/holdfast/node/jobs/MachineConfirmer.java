@@ -52,7 +52,7 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                 () -> unconfirmed(backup).filter(source -> contested.apply(source).isEmpty()));
     }
 
-    /** The function reads the catalogs at its first call. */
+    /** Maps a source to its parts that were last confirmed on the other machine. Reads the catalogs on first use. */
     private Function<String, List<String>> contestedParts(JobRecord backup) {
         Supplier<ConfirmedBackups> confirmed =
                 Suppliers.memoize(() -> ConfirmedBackups.read(lookup(), peers, backup.client()));
@@ -66,7 +66,7 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
         return !parts.isEmpty() && outcome.getUpToDateList().containsAll(parts);
     }
 
-    /** Confirms what a job that has succeeded proves. */
+    /** Confirms the sources that a successful job has shown to be current on its machine. */
     void confirmBy(JobRecord job, Outcome outcome) throws InterruptedException {
         if (job.isLiveBackup() && !JobMachine.isOther(job)) {
             for (JobRecord restore : restoresOfItsServers(job, outcome)) {
@@ -127,7 +127,7 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                 .toList();
     }
 
-    /** Without an answer from the catalogs, the sources stay unconfirmed and the job goes on. */
+    /** If the catalogs are unavailable, the sources stay unconfirmed and the job continues. */
     private void confirm(JobRecord job, long fromMicros, Supplier<Stream<String>> proven)
             throws InterruptedException {
         try {
@@ -146,9 +146,9 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
     }
 
     /**
-     * Puts the machine of a job into service for these sources. Pure.
+     * Returns the service record with the job's machine in service for these sources. Pure.
      *
-     * @param proof the job whose order has chosen the machine's data
+     * @param proof the job that established the machine's data
      */
     static MachinesInService confirmed(
             ClusterState state, JobRecord proof, List<String> sources, long fromMicros) {

@@ -23,57 +23,56 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Detects missing source data by comparing a backup with earlier ones: an unmounted disk looks like an empty folder. Such a piece
- * is kept with a warning, but does not count as the client's newest good backup. A manual full backup accepts the change and
- * becomes the new baseline. Pure.
+ * Detects missing source data by comparing a backup with earlier ones: an unmounted disk looks like an empty folder. Such a
+ * piece is kept with a warning, but does not count as the client's newest good backup. A manual full backup accepts the change
+ * and becomes the new baseline. An instance is one finding. Pure.
  *
- * @param source its path on the client, or a named source
- * @param how in which way
- * @param before how many files or bytes the newest backup that had it whole had of it; 0 when that says nothing
- * @param now how many there are
+ * @param source a path on the client, or a named source
+ * @param previousCount the source's files or bytes in the last backup that had all of it; 0 if unknown
+ * @param currentCount its files or bytes in this backup
  */
 record MissingSourceDetector(String source, Kind how, long before, long now) {
-    /** In which way something is lacking. */
+    /** The way in which data is missing. */
     enum Kind {
-        /** The source is not there, or a symlink. */
+        /** The source does not exist, or is a symlink. */
         GONE,
-        /** It has few of the files that it had. */
+        /** The source has lost most of its files. */
         FILES,
-        /** It has few of the bytes that it had. */
+        /** The source has lost most of its bytes. */
         BYTES,
-        /** A disk was mounted on this folder, and none with anything on it is now. */
+        /** A former mount point now has no disk, or an empty one. */
         UNMOUNTED,
-        /** A restore into this folder was interrupted, or went on meanwhile. */
+        /** A restore into this folder was interrupted, or ran during the backup. */
         HALF_RESTORED
     }
 
-    /** In a catalog row's free fields: how many files each of several sources had, in lines, in their order. */
+    /** An optional catalog field: the file count of each source, one per line, in source order. */
     private static final String SOURCE_FILES = "sourceFiles";
 
-    /** In a catalog row's free fields: the folders on which a disk is mounted, or should be, in lines. */
+    /** An optional catalog field: the actual and expected mount points, one per line. */
     private static final String MOUNTED = "mounted";
 
-    /** All that {@link #fields} may have. */
+    /** All keys that {@link #catalogFields} may return. */
     static final List<String> FIELDS = List.of(SOURCE_FILES, MOUNTED, JobRecord.LACKS);
 
-    /** How long the mounted folders may be: it stands in the cluster state for each backup. */
+    /** Limited because the cluster state stores the mount points with every backup. */
     private static final int LONGEST_MOUNTED = 4_000;
 
     private static final int MOST_HALF_RESTORED = 5;
 
-    /** What an agent says of a source that is there, and has nothing at all in it. */
+    /** The count that an agent reports for a source that exists but is empty. */
     private static final long EMPTY = -2;
 
-    /** Sources of fewer files come and go. */
+    /** Sources with fewer files fluctuate too much to be checked for shrinkage. */
     private static final long FEWEST = 10;
 
-    /** A source of fewer bytes may lose most of them in a day's work: somebody deletes one large file. */
+    /** Smaller sources are not checked by size, because deleting one large file could remove most of their bytes. */
     private static final long LARGE = 1L << 30;
 
-    /** Smaller dumps are mostly their frame, and their size says little. */
+    /** Smaller dumps are mostly boilerplate, so their size says little. */
     private static final long SMALLEST_DUMP = 100_000;
 
-    /** Which sources of a complete backup are not there, or lost most of what they had, and which disks are missing. */
+    /** Returns the missing or shrunken sources and the missing disks of a completed backup. */
     static List<MissingSourceDetector> of(ClusterState state, JobRecord job, Outcome outcome) {
         List<String> sources = counted(job, outcome.getSourceFilesCount());
         boolean byHand = isMeasure(job);
@@ -103,14 +102,14 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
         return found;
     }
 
-    /** The sources of which an agent has told so many numbers: several ones, or one of streams. */
+    /** Returns the sources to which an agent's counts refer: the listed sources, or a single named source. */
     private static List<String> counted(JobRecord job, long numbers) {
         return numbers == 1 && Source.of(input(job)).isPresent()
                 ? sources(job)
                 : JobPlanner.parts(input(job));
     }
 
-    /** Whether somebody has ordered it to say that everything is as it should be. A data owner is not asked that. */
+    /** Whether the job is a manual full backup, which accepts all changes. A data owner's backup never does. */
     private static boolean isMeasure(JobRecord job) {
         return job.level().equals("full")
                 && !JobScheduler.isOfSchedule(job.id(), job.client())
@@ -141,7 +140,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 });
     }
 
-    /** @param told by the agent: files, of a named source bytes, or why there are none */
+    /** @param reportedCount files, or bytes for a named source; negative if the source is missing or empty */
     private static Optional<MissingSourceDetector> ofMany(
             ClusterState state, JobRecord job, String source, long told, boolean byHand) {
         long had =
@@ -171,12 +170,11 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
         return before >= FEWEST && files < before * (100 - percent) / 100;
     }
 
-    /** Whether the agent has warned of it by itself. */
     boolean isToldByAgent() {
         return how != Kind.FILES && how != Kind.BYTES;
     }
 
-    /** The folders in a backup's sources that should have a disk mounted, as they had when they were backed up last. */
+    /** Returns the mount points that a backup's sources had when they were last backed up. */
     static List<String> mounted(ClusterState state, JobRecord job) {
         if (isMeasure(job)) {
             return List.of();
@@ -207,7 +205,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
         return job.job().pairs().getFirst().input();
     }
 
-    /** How many files a backup has of a source; empty when it does not have it, or not whole. */
+    /** Returns a source's file count in a backup; empty if the source is absent or incomplete there. */
     private static Optional<Long> files(JobRecord job, String source) {
         Map<String, String> optional = job.row().map(CatalogRecord::optional).orElseThrow();
         if (optional.getOrDefault(JobRecord.LACKS, "")
@@ -245,7 +243,6 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                         .anyMatch("-1"::equals);
     }
 
-    /** What a catalog row says of it all. */
     static Map<String, String> fields(List<MissingSourceDetector> found, Outcome outcome) {
         Map<String, String> fields = new java.util.TreeMap<>();
         if (outcome.getSourceFilesCount() > 0) {
@@ -270,8 +267,8 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     }
 
     /**
-     * In lines, the disks that there are and those that are missed, which stay so until somebody says that it is right.
-     * An agent may say anything: the shortest ones, as far as there is room.
+     * Lists the missing mount points, which stay expected until the change is accepted, then the reported ones. The agent's
+     * list is untrusted, so only the shortest paths that fit are kept.
      */
     private static String mounted(List<MissingSourceDetector> found, List<String> told) {
         StringBuilder lines = new StringBuilder();
@@ -289,9 +286,9 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     }
 
     /**
-     * The sources that a piece should have and does not have whole, as far as a restore wants them.
+     * Returns the sources that are missing or incomplete in a backup and that a restore needs.
      *
-     * @param wanted paths below the piece's root; none for all of it
+     * @param wanted paths below the piece's root; empty for all
      */
     static List<String> lacking(CatalogRecord row, List<String> wanted) {
         String root = row.root().endsWith("/") ? row.root() : row.root() + "/";
@@ -303,7 +300,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                         .toList();
     }
 
-    /** The same of what stands at or below a path on the client. */
+    /** Returns the missing or incomplete sources that overlap a path on the client. */
     private static List<String> lacking(CatalogRecord row, String path) {
         return row.optional()
                 .getOrDefault(JobRecord.LACKS, "")
@@ -312,7 +309,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 .toList();
     }
 
-    /** What a restore says whose piece lacks sources, and where they are; for people. */
+    /** Returns the warning for a restore whose backup lacks sources, naming a backup that has each. */
     static String restored(ClusterState state, JobRecord restore, List<String> without) {
         Optional<JobRecord> backup =
                 JobPlanner.pieceOf(restore.job()).flatMap(piece -> backupOf(state, piece));
@@ -352,11 +349,6 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 .filter(j -> !machines.unconfirmed(j.row().orElseThrow()).containsAll(sources(j)));
     }
 
-    /**
-     * For display.
-     *
-     * @param client as the cluster state has it
-     */
     String message(JobRecord job, ClientResource client) {
         String location = Source.place(input(job));
         String again =
@@ -415,7 +407,6 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 + again;
     }
 
-    /** As a shell takes it for one word. */
     static String quoted(String word) {
         return word.matches("[A-Za-z0-9/.:_-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }

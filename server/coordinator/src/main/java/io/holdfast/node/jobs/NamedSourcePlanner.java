@@ -36,7 +36,7 @@ public final class NamedSourcePlanner {
 
     private NamedSourcePlanner() {}
 
-    /** The output that restores into a folder, or into what a named source names. */
+    /** Builds the output identifier of a restore into a folder or a named source. */
     static Identifier output(Endpoint agent, String target, List<Param> how) {
         if (Source.isNamed(target)) {
             ClientResource.requireNamed(target, true);
@@ -48,11 +48,11 @@ public final class NamedSourcePlanner {
     }
 
     /**
-     * What a restore writes, as paths below the piece's root. A dump has no old place among the client's files, so a restore
-     * to where all was leaves it out.
+     * Returns the paths that a restore writes, relative to the piece's root. An in-place restore omits dumps, which have no
+     * original location among the client's files.
      *
-     * @param chosen none for everything
-     * @throws ApiException when dumps alone are to go to their old place
+     * @param chosen empty for everything
+     * @throws ApiException if dumps would have to be restored in place
      */
     static List<String> wanted(
             CatalogRecord row, String target, @Nullable String from, List<String> chosen) {
@@ -67,7 +67,7 @@ public final class NamedSourcePlanner {
         }
         List<String> files = pathsIn(row);
         if (inPlace && chosen.isEmpty() && !files.isEmpty()) {
-            return files.contains("") ? List.of() : files; // all of / cannot be named without them
+            return files.contains("") ? List.of() : files; // the root cannot be selected without the dumps
         }
         if (inPlace
                 && !chosen.isEmpty()
@@ -95,7 +95,7 @@ public final class NamedSourcePlanner {
         }
     }
 
-    /** The sources that are the client's own files, below {@code /}. */
+    /** Returns a backup's file sources, relative to {@code /}. */
     private static List<String> pathsIn(CatalogRecord row) {
         return row.optional()
                 .getOrDefault(CatalogRecord.SOURCES, "")
@@ -126,8 +126,8 @@ public final class NamedSourcePlanner {
     }
 
     /**
-     * Whether a restore gives a dump to another machine than the one that made it: from the client to its stand-in or the reverse, or
-     * to another server of the same agent. Whoever has stolen the one must not get the other by that.
+     * Whether a restore moves a dump to another machine: between a client and its stand-in, or to another server of the same
+     * agent. An attacker who controls one must not gain the other through the dump.
      */
     static boolean isFromElsewhere(CatalogRecord row, JobRecord restore, ClientResource target) {
         Identifier output = restore.job().pairs().getFirst().output();
@@ -147,7 +147,7 @@ public final class NamedSourcePlanner {
         return BackupFacts.of(row).machine().equals(Optional.of(machine));
     }
 
-    /** MariaDB and MySQL read each other's dumps, and have servers of their own. */
+    /** MariaDB and MySQL read each other's dumps, but are separate servers. */
     private static boolean isOtherMethod(Identifier input, Identifier output) {
         return Source.of(output)
                 .filter(to ->
@@ -161,8 +161,8 @@ public final class NamedSourcePlanner {
     }
 
     /**
-     * The databases that a dump may have as neighbours: its own client's, on the server that gets it. The cluster state says which
-     * these are, since a piece may be malicious. None where another client restores it.
+     * Returns the client's own databases on the target server; empty for a restore to another client. Taken from the cluster
+     * state, because the piece may be malicious.
      */
     static List<String> ownAtTarget(StateQueries lookup, CatalogRecord row, JobRecord restore) {
         Identifier output = restore.job().pairs().getFirst().output();
@@ -194,7 +194,7 @@ public final class NamedSourcePlanner {
                 identifier.param("IP").orElse(""), identifier.param("server").orElse("main"));
     }
 
-    /** Refuses to give a method what it has not dumped. */
+    /** Refuses a target whose method cannot read the dump, and a restore of part of a dump. */
     static void requireRestorable(
             CatalogRecord row, @Nullable String from, List<String> include, Source target) {
         String path = path(row, from);
@@ -232,7 +232,7 @@ public final class NamedSourcePlanner {
         }
     }
 
-    /** The catalog's type of a piece: its method, {@code mixed} of several, and its level. Every dump is a full one. */
+    /** Returns {@code METHOD/LEVEL}, with {@code mixed} for several methods. Dumps always count as full. */
     static String type(Identifier input, String level) {
         List<Source> named = Source.allOf(input);
         if (named.stream().allMatch(Source::isTree)) {
@@ -246,14 +246,14 @@ public final class NamedSourcePlanner {
                 + (level.equals(WalSource.LEVEL) ? "/" + level : "/full");
     }
 
-    /** The paths to which a backup of files keeps; none where it reads all of its location. */
+    /** Returns the file paths that a backup is limited to; empty if it reads its whole location. */
     static List<String> paths(Identifier input) {
         return Source.several(input).stream()
                 .filter(source -> !Source.isNamed(source) && !source.equals("/"))
                 .toList();
     }
 
-    /** The named ones among several sources, each with its addresses as they are dialled now. */
+    /** Returns the named sources listed in an input, with their addresses resolved. */
     static List<NamedSource> ordered(StateQueries lookup, Identifier input) {
         return Source.several(input).stream()
                 .filter(Source::isNamed)
@@ -272,8 +272,8 @@ public final class NamedSourcePlanner {
     }
 
     /**
-     * The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. None from before a
-     * revocation, and none of the other site's machine: a malicious dump would live on in an honest piece.
+     * Returns the newest pieces that hold a backup's named sources, so that a method can continue where its logs ended.
+     * Excludes pieces from before a revocation or from the other machine, or a malicious dump could live on in a trusted piece.
      */
     static ByteString before(ClusterState state, JobRecord backup, CatalogRecord planned) {
         return WireCodec.bytes(
@@ -282,7 +282,7 @@ public final class NamedSourcePlanner {
                         .toList());
     }
 
-    /** Their jobs. WAL also builds on its server's base backup. */
+    /** Returns the jobs of {@link #previousPieces}. A WAL backup also builds on its server's base backup. */
     static List<JobRecord> earlier(ClusterState state, JobRecord backup, CatalogRecord planned) {
         Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
         BiPredicate<UUID, Long> revoked = state.revokedSince();
@@ -304,13 +304,12 @@ public final class NamedSourcePlanner {
                 .toList();
     }
 
-    /** Whether a backup has the dump of a named source. */
     public static boolean has(CatalogRecord row, String source) {
         return namedIn(row).anyMatch(source::equals)
                 && !MissingSourceDetector.hasFailed(row, source);
     }
 
-    /** What a restore of files says when dumps were among them: nobody may think that a database is back. */
+    /** Returns a note for a file restore whose backup has dumps, so that nobody assumes that a database was restored. */
     static Optional<String> asFiles(ClusterState state, JobRecord restore) {
         Identifier output = restore.job().pairs().getFirst().output();
         if (Source.of(output).filter(target -> !target.isTree()).isPresent()) {

@@ -29,7 +29,7 @@ record OtherMachineBackups(
         RaftClusterStateStore store, NodeRpcClients peers, Consumer<UUID> follow) {
     private static final Logger LOG = LoggerFactory.getLogger(OtherMachineBackups.class);
 
-    /** The longest delay of the backup that was ordered. */
+    /** How long the requested backup waits for the other machine's backup. */
     private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
     private static final Duration POLL = Duration.ofMillis(100);
@@ -42,7 +42,7 @@ record OtherMachineBackups(
                                 && JobMachine.isOther(job));
     }
 
-    /** Runs before a job takes its slots. A new leader may repeat it. */
+    /** Backs up the other machine if needed, before a job takes its slots. A new leader may safely repeat the call. */
     void before(JobRecord job, BooleanSupplier isStopped) throws InterruptedException {
         if (!(job.isLiveBackup() || job.isLog())
                 || JobMachine.isOther(job)
@@ -94,13 +94,13 @@ record OtherMachineBackups(
                 || !OtherMachineProbe.answersNow(lookup, peers, client)) {
             return;
         }
-        // It is dated just before the ordered backup, with which this machine's service may end.
+        // Dated just before the requested backup, which may take the other machine out of service.
         Job job =
                 JobMachine.onOtherMachine(
                         JobPlanner.repeat(lookup, client, ordered.job(), id),
                         ordered.openedMicros() - 1);
-        // A full backup by hand would accept a source that has shrunk, which nobody has asked for
-        // on this machine.
+        // Incremental, because a manual full backup would accept shrunken sources on the other
+        // machine too.
         store.submit(
                 new StateCommand.JobOpened(job, ordered.kind(), client.id(), "incremental"), id);
         follow.accept(id);

@@ -39,7 +39,7 @@ public final class OtherMachineProbe {
                 .getNow(false);
     }
 
-    /** Blocks. False also where the client's group allows stand-ins only. */
+    /** Probes the machine, blocking. Also false if the client's group allows only stand-ins. */
     static boolean answersNow(
             StateQueries lookup, NodeRpcClients peers, StateQueries.Client client) {
         ClientResource view = client.view();

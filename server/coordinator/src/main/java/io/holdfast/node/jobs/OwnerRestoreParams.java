@@ -28,7 +28,7 @@ public final class OwnerRestoreParams {
 
     private OwnerRestoreParams() {}
 
-    /** An owner's restore onto a client, marked as a copy or a test where it goes into the test folder. */
+    /** Marks an owner's restore as a copy or a test if its target is in the owner's test folder. */
     public static Job marked(ClusterState state, Job restore, UUID target) {
         Job.Pair pair = restore.pairs().getFirst();
         Identifier output = pair.output();
@@ -59,7 +59,7 @@ public final class OwnerRestoreParams {
                                         output.location()))));
     }
 
-    /** The last name of a path that is a copy's, in an owner's test folder; empty for any other path. */
+    /** Returns the folder name if the path is a copy or test in the owner's test folder. */
     public static Optional<String> nameIn(OwnerResource owner, String path) {
         return owner.testFolder()
                 .filter(folder -> path.startsWith(folder + "/"))
@@ -68,19 +68,16 @@ public final class OwnerRestoreParams {
                         name.matches("(" + OwnerApi.TEST + "|" + OwnerApi.COPY + ")[\\w-]{1,40}"));
     }
 
-    /** Whether a job is a restore test. */
     public static boolean isTest(JobRecord job) {
         return job.isRestore()
                 && ClientOwnership.haveAsked(job)
                 && output(job).param(COPY).equals(Optional.of(TEST));
     }
 
-    /** The program that a test has run. */
     public static Optional<String> program(JobRecord test) {
         return output(test).param(PROGRAM);
     }
 
-    /** The folder that it went into. */
     public static String target(JobRecord copy) {
         return output(copy).location();
     }
@@ -89,7 +86,7 @@ public final class OwnerRestoreParams {
         return job.job().pairs().getFirst().output();
     }
 
-    /** Whether the permit of a client's owner has it, with the keys that its agents have now. */
+    /** Whether the permit of a client's owner covers the client and all current keys of its agents. */
     public static boolean lends(ClusterState state, Resource client) {
         return ClientOwnership.resourceOf(state, client)
                 .map(owner ->

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class PiecePresencePoller {
     private static final int AT_ONCE = 4;
 
-    /** An answer that no round has taken for so long is asked for again. Longer than a calm node's pause. */
+    /** Older results are discarded and requested again. Longer than the interval between an idle node's rounds. */
     private static final Duration FRESH = Duration.ofMinutes(2);
 
     private final Duration patience;
@@ -43,17 +43,17 @@ final class PiecePresencePoller {
         }
     }
 
-    /** @param patience how long a round waits for the questions that it has begun */
+    /** @param waitTimeout how long a round waits for the requests that it has started */
     PiecePresencePoller(Duration patience, LongSupplier nanos) {
         this.patience = patience;
         this.nanos = nanos;
     }
 
     /**
-     * Those of some jobs of whose pieces the stores have said by now that they have them.
+     * Returns the jobs whose pieces the stores have confirmed so far.
      *
-     * @param era an answer counts only while this is equal to what it was at the question
-     * @param ask blocks
+     * @param topologyVersion a result counts only if this has not changed since its request
+     * @param query returns the stored ones among the given jobs; blocks
      */
     synchronized List<JobRecord> stored(
             Object era, List<JobRecord> waiting, UnaryOperator<List<JobRecord>> ask)

@@ -12,7 +12,7 @@ final class RansomwareRule {
     private static final long MIN_FILES = 20;
     private static final long MIN_PERCENT = 2;
 
-    /** So many encrypted files count even where the operating system's files make their share tiny. */
+    /** This many encrypted files always count, even if the operating system's files make their share tiny. */
     private static final long MANY_FILES = 500;
 
     private static final long TIMES_USUAL = 3;
@@ -22,7 +22,7 @@ final class RansomwareRule {
 
     private RansomwareRule() {}
 
-    /** Why the backup is suspect; empty if it is not. More history never makes a backup suspect that is not without any. */
+    /** Returns why a backup is suspect, if it is. History can only clear a backup, never make it suspect. */
     static Optional<String> reason(
             FileChanges changes, JobTotals totals, List<CleanBackup> history) {
         long before =
@@ -53,8 +53,8 @@ final class RansomwareRule {
     }
 
     /**
-     * Against the median and not the maximum, which an attack could raise night by night. Both bounds stay below the number of files,
-     * or no attack could exceed them.
+     * Compares with the median, because an attacker could raise the maximum night by night. Both thresholds stay below the
+     * number of files, or no attack could exceed them.
      */
     private static boolean isUnusual(
             ToLongFunction<FileChanges> count,

@@ -27,12 +27,11 @@ import java.util.stream.Collectors;
  * Whether a client meets its policy's RPO: only changes within that time may be lost. Pure.
  *
  * @param target the policy's RPO
- * @param sinceMicros what changed since then would be lost now: when the newest good backup of its sources began, or, without one,
- *     when the client was added
- * @param greenMicros the same of the backups that are as safe as the policy asks: with {@code dr-data}, at both sites
- * @param takes how long its backups took lately; zero when none is known
- * @param dueMicros when the next one has to begin
- * @param busy whether one is in progress
+ * @param lastGoodMicros when the newest good backup of its sources began or, without one, when the client was added
+ * @param lastGreenMicros likewise, for backups as safe as the policy requires: with {@code dr-data}, stored at both sites
+ * @param backupDuration how long its recent backups took; zero if unknown
+ * @param dueMicros when the next backup has to begin
+ * @param running whether a backup is in progress
  */
 public record RpoCompliance(
         Duration target,
@@ -41,14 +40,14 @@ public record RpoCompliance(
         Duration takes,
         long dueMicros,
         boolean busy) {
-    /** The newest good backups, of which the slowest counts. */
+    /** The backup duration is that of the slowest of this many recent good backups. */
     private static final int SAMPLES = 3;
 
     private static final Duration FIRST_AFTER = Duration.ofMinutes(1);
     private static final Duration FIRST_PAUSE = Duration.ofMinutes(5);
     private static final Duration LONGEST_PAUSE = Duration.ofHours(6);
 
-    /** Of each client whose policy has one. Looks at the newest jobs of these. */
+    /** Returns the compliance of each client whose policy has an RPO. */
     public static Map<UUID, RpoCompliance> all(StateQueries lookup, long nowMicros) {
         Set<UUID> busy =
                 lookup.state().openJobs().stream()
@@ -71,21 +70,21 @@ public record RpoCompliance(
         return job.isLiveBackup() && !Moment.isToCome(job.openedMicros(), nowMicros);
     }
 
-    /** What the backups of a client's own sources tell, read from the newest on, and no further than it takes. */
+    /** The recent backups of a client's own sources, read newest first and only as far as needed. */
     private static final class History {
         final List<JobRecord> good = new ArrayList<>();
 
-        /** Those since the newest good one. */
+        /** The failures since the newest good backup. */
         final List<JobRecord> failed = new ArrayList<>();
 
         Optional<JobRecord> green = Optional.empty();
 
         private final Question question;
 
-        /** All that it depends on beside the jobs, and beside the time where one is dated in the future. */
+        /** The inputs of a history other than the jobs. The current time matters only if a job is dated in the future. */
         private record Question(String source, boolean atBothSites) {}
 
-        /** For as long as a record has this very list of a client's jobs: the scheduler asks each second. */
+        /** Caches the history until the client's job list changes, because the scheduler asks every second. */
         private static final DerivedValueCache.Key<History> READ = new DerivedValueCache.Key<>();
 
         static History of(StateList<JobRecord> jobs, Question question, long nowMicros) {
@@ -129,7 +128,7 @@ public record RpoCompliance(
             }
         }
 
-        /** The slowest of the newest ones. Waiting for the other site does not count: it may be lost for days. */
+        /** Excludes the wait for replication, because the other site may be down for days. */
         long takes() {
             long slowest = 0;
             for (JobRecord job : good) {
@@ -145,7 +144,7 @@ public record RpoCompliance(
                     ? Optional.empty()
                     : Optional.of(lookup.policy(client)).flatMap(PolicyResource::rpo);
         } catch (ApiException e) {
-            return Optional.empty(); // its group or policy is gone, which is told elsewhere
+            return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
     }
 
@@ -169,8 +168,8 @@ public record RpoCompliance(
         long added = client.id().version() == 7 ? Uuid7.epochMillis(client.id()) * 1000 : 0;
         long since = good.isEmpty() ? added : good.getFirst().openedMicros();
         long green = history.green.map(JobRecord::openedMicros).orElse(added);
-        // Twice what it took and more, and a tenth of the target: jobs wait for each other, and for
-        // scheduled ones.
+        // Start early by 2.5 backup durations plus a tenth of the target, because jobs may have to
+        // queue.
         long due =
                 good.isEmpty()
                         ? since + micros(FIRST_AFTER)
@@ -194,7 +193,7 @@ public record RpoCompliance(
         return nowMicros - greenMicros > micros(target);
     }
 
-    /** Whether the newest good backup is too old, wherever it has arrived. */
+    /** Whether the newest good backup is older than the RPO, regardless of replication. */
     public boolean isLate(long nowMicros) {
         return nowMicros - sinceMicros > micros(target);
     }

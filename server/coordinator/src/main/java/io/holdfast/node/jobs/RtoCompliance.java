@@ -19,25 +19,25 @@ import java.util.UUID;
  * controls the reported size and duration. Pure.
  *
  * @param target the policy's RTO
- * @param measured what such a restore tells; empty when there was none
+ * @param measured the estimate; empty if there was no such restore
  */
 public record RtoCompliance(Duration target, Optional<Measured> measured) {
-    /** A restore of less says more about its beginning than about its speed. */
+    /** A restore of less than a tenth of the data is dominated by start-up time. */
     private static final int LEAST_PART = 10;
 
-    /** What the jobs of a record tell, for as long as a record has this very list of them. */
+    /** Caches the measurements until the job list changes. */
     private static final DerivedValueCache.Key<Map<UUID, Measured>> TOLD =
             new DerivedValueCache.Key<>();
 
     /**
-     * What a restore tells.
+     * An estimate based on one restore.
      *
-     * @param takes how long all would take
-     * @param atMicros when that restore began
+     * @param duration how long a full restore would take
+     * @param atMicros when the measured restore began
      */
     public record Measured(Duration takes, long atMicros) {}
 
-    /** Of each client whose policy has one. */
+    /** Returns the compliance of each client whose policy has an RTO. */
     public static Map<UUID, RtoCompliance> all(StateQueries lookup) {
         Map<UUID, Duration> targets = new HashMap<>();
         for (Client client : lookup.clients()) {
@@ -55,7 +55,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
         return times;
     }
 
-    /** Of each client that has such a restore among the jobs of the cluster state, whatever its policy. */
+    /** Returns the estimate for each client with a suitable restore in the cluster state, whatever its policy. */
     public static Map<UUID, Measured> measurements(StateQueries lookup) {
         return lookup.state().restores().isEmpty()
                 ? Map.of()
@@ -86,7 +86,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
         try {
             return client.view().retired() ? Optional.empty() : lookup.policy(client).rto();
         } catch (ApiException e) {
-            return Optional.empty(); // its group or policy is gone, which is told elsewhere
+            return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
     }
 
@@ -101,7 +101,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
                 && restore.totals().bytesRead() >= backup.totals().sourceBytes() / LEAST_PART;
     }
 
-    /** Many small files take as long as a few large ones: whichever there is more of now counts. */
+    /** Scales by bytes or by file count, whichever ratio is larger, since either can dominate the time. */
     private static Measured measured(JobRecord restore, JobRecord backup) {
         JobTotals wrote = restore.totals();
         JobTotals all = backup.totals();

@@ -3,15 +3,15 @@ package io.holdfast.node.jobs;
 import io.holdfast.storage.client.StoreStatus;
 
 /**
- * How many jobs a storage or a pool takes at once. Restores have places of their own, so no backup delays one.
+ * How many jobs a storage or pool accepts at once. Restores have separate slots, so backups never delay them.
  *
- * @param backups the streams that it reports; of a pool, the sum of its members that answer
+ * @param backups the number of streams that it reports; for a pool, the sum over its reachable members
  */
 public record StorageCapacity(int backups, int restores) {
-    /** Of a storage that has not answered, or runs 0.2. */
+    /** Assumed for a storage that has not responded, or runs 0.2. */
     public static final StorageCapacity UNKNOWN = new StorageCapacity(16, 16);
 
-    /** Each restore reads from all members of a pool, so these do not add up. */
+    /** Restore slots do not grow with a pool's size, because each restore reads from all members. */
     static StorageCapacity of(StoreStatus status) {
         return status.streams() == 0
                 ? UNKNOWN
@@ -20,7 +20,7 @@ public record StorageCapacity(int backups, int restores) {
                         Math.max(UNKNOWN.restores, status.streams() / status.members() / 8));
     }
 
-    /** The backups that schedules may start. The other places are for those that people ask for. */
+    /** The remaining slots are reserved for manual backups. */
     int scheduled() {
         return backups - Math.min(JobSlots.PER_CLIENT, backups / 4);
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks storages for their {@link StorageCapacity} while jobs need it. A silent one keeps what it said last. Thread-safe. */
+/** Polls storages for their {@link StorageCapacity} on demand. An unreachable one keeps its last value. Thread-safe. */
 final class StorageCapacityCache {
     private static final Logger LOG = LoggerFactory.getLogger(StorageCapacityCache.class);
     private static final long PATIENCE_SECONDS = 2;
@@ -46,7 +46,7 @@ final class StorageCapacityCache {
                         known.put(storage, StorageCapacity.of(peers.storage(storage).status()));
                     } catch (RemoteException | RuntimeException e) {
                         LOG.debug(
-                                "Storage {} does not tell its streams: {}",
+                                "Storage {} did not report its capacity: {}",
                                 storage,
                                 e.getMessage());
                     }

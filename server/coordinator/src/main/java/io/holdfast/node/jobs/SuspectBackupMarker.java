@@ -27,7 +27,7 @@ record SuspectBackupMarker(RaftClusterStateStore log, NodeRpcClients peers) {
     /** A write is refused when an operator has set a mark at the same moment. */
     private static final int ATTEMPTS = 5;
 
-    /** What an agent has reported, within bounds. */
+    /** Returns the change counts that an agent reported, clamped. */
     static Optional<FileChanges> changesOf(Outcome outcome) {
         ChangeCounts counts = outcome.getChanges();
         return outcome.hasChanges()

@@ -7,21 +7,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * The time limits for the phases of a switchover.
  *
- * @param drain running jobs are waited for; then they are asked to stop
- * @param barrier the other site may take to catch up
+ * @param drain how long to wait for running jobs before asking them to stop
+ * @param barrier how long the other site may take to catch up
  */
 public record SwitchoverTimeouts(Duration drain, Duration barrier) {
-    /** What an operator gets who asks for nothing else. */
     public static final SwitchoverTimeouts DEFAULT =
             new SwitchoverTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(90));
 
-    /** A job that was asked to stop has ended by then, or the move is given up. */
+    /** The switchover is aborted if a job has not ended this long after it was asked to stop. */
     public static final Duration STOP = Duration.ofSeconds(30);
 
-    /** What else a move does: promises, an entry or two, an election. */
+    /** Allows for the remaining steps: epoch promises, a few log entries and an election. */
     public static final Duration REST = Duration.ofMinutes(2);
 
-    /** Those of a request; what it leaves out is as in {@link #DEFAULT}. */
+    /** Returns a request's timeouts, with {@link #DEFAULT} for omitted values. */
     public static SwitchoverTimeouts of(Requests.Switchover request) {
         return new SwitchoverTimeouts(
                 of(request.drainSeconds(), DEFAULT.drain),
@@ -32,7 +31,7 @@ public record SwitchoverTimeouts(Duration drain, Duration barrier) {
         return seconds == null ? otherwise : Duration.ofSeconds(seconds);
     }
 
-    /** When a move has ended, one way or the other. */
+    /** Returns the time within which a switchover completes or aborts. */
     public Duration whole() {
         return drain.plus(STOP).plus(barrier).plus(REST);
     }

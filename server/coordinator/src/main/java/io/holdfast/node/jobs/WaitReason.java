@@ -40,7 +40,7 @@ public record WaitReason(String kind, String what) {
         return new WaitReason("restore", "other restores from storage " + storage);
     }
 
-    /** Counts equal ones; the most frequent comes first. */
+    /** Counts the jobs per reason, most frequent first. */
     public static List<StatusView.Waiting> count(Stream<WaitReason> all) {
         return all
                 .collect(Collectors.groupingBy(reason -> reason, Collectors.counting()))

@@ -26,7 +26,7 @@ final class MethodPackageMirror {
     private static final Logger LOG = LoggerFactory.getLogger(MethodPackageMirror.class);
     private static final Duration PROOF = Duration.ofDays(1);
 
-    /** Longer than a request waits for a second person, or a returned site for its reconciliation. */
+    /** Longer than a request can wait for approval, or a returned site for reconciliation. */
     private static final Duration GRACE = Duration.ofDays(30);
 
     private final PackageFileStore folder;
@@ -34,7 +34,7 @@ final class MethodPackageMirror {
     private final InstantSource clock;
     private Instant proved = Instant.EPOCH;
 
-    /** @param others the other nodes that answer and keep packages */
+    /** @param otherNodes the reachable nodes that store packages */
     MethodPackageMirror(Path folder, Supplier<List<MethodApi>> others, InstantSource clock) {
         this.folder = new PackageFileStore(folder);
         this.others = others;
@@ -45,7 +45,11 @@ final class MethodPackageMirror {
         return folder;
     }
 
-    /** Makes this copy complete, as far as others have the packages. For one thread. @return whether it is */
+    /**
+     * Fetches missing packages, and once a day verifies and prunes the stored ones. Call from one thread only.
+     *
+     * @return whether all packages are now present
+     */
     boolean level(List<MethodRollout.Item> named) throws IOException {
         Instant now = clock.instant();
         if (Duration.between(proved, now).abs().compareTo(PROOF) > 0) {
@@ -71,7 +75,7 @@ final class MethodPackageMirror {
         }
     }
 
-    /** The file of a package, fetched now if need be; empty when no node that answers has it. */
+    /** Returns a package's file, fetching it if necessary; empty if no reachable node has it. */
     Optional<Path> file(MethodRollout.Item item) {
         if (!folder.has(item.sha256())) {
             for (MethodApi node : others.get()) {

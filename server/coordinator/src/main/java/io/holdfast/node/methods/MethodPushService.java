@@ -81,23 +81,23 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     private static final Duration SOON = Duration.ofMinutes(1);
     private static final Duration TO_ANSWER = Duration.ofSeconds(30);
 
-    /** With the last part, an agent unpacks up to a gigabyte. */
+    /** Long, because the agent unpacks up to 1 GB when it receives the last part. */
     private static final Duration TO_INSTALL = Duration.ofMinutes(2);
 
     private static final int AT_ONCE = 16;
 
     /** The other nodes, as this one sees them now. */
     public interface Peers {
-        /** Those that answer and keep packages. */
+        /** Returns the other reachable nodes that store packages. */
         List<MethodApi> others();
 
-        /** Whether this node is the one that looks after the agents of its site. */
+        /** Whether this node is responsible for the agents of its site. */
         boolean looksAfterAgents();
     }
 
-    /** An agent's last round, with the statements and the client of that time. */
+    /** An agent's last check, with the statements' digest and the client's version at that time. */
     private record LastRound(String digest, long clientVersion, Instant at, Duration pause) {
-        /** A clock that was set back puts no round off. */
+        /** Uses the absolute difference, so that setting the clock back does not delay a check. */
         boolean isOld(Instant now) {
             return Duration.between(at, now).abs().compareTo(pause) >= 0;
         }
@@ -121,7 +121,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     private final Semaphore dialling = new Semaphore(AT_ONCE);
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
-    /** That of one node, whose packages lie where the MBR says. */
+    /** Creates the service of one node, which stores packages in the folder that the MBR names. */
     public MethodPushService(
             NodeConfig config,
             Mbr mbr,
@@ -141,7 +141,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                         config.data().resolve(mbr.methodFolder()), fellows::others, clock);
     }
 
-    /** The methods that an agent has built in, or can be brought. */
+    /** Returns the built-in methods and those that can be pushed to an agent. */
     public static Set<String> available(ClusterState state) {
         Set<String> names = new HashSet<>(Source.BUILT_IN);
         names.addAll(packaged(state));
@@ -157,8 +157,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     }
 
     /**
-     * The agents of this site that cannot be brought what is meant for them, by method and client. Not those that are only silent or
-     * busy. Only the node that asks all agents tells it: what another one has seen may be over.
+     * Returns this site's non-transient push failures, sorted by method and client. Empty unless this node manages the agents,
+     * since other nodes' results may be stale.
      */
     public List<Check> failures() {
         if (failures.isEmpty() || !fellows.looksAfterAgents()) {
@@ -178,7 +178,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 .toList();
     }
 
-    // ---------------------------------------------------------------- one agent
+    // Pushing to one agent
 
     private MethodPusher.Result push(
             Client client, Endpoint address, String method, MethodStatements said)
@@ -197,7 +197,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                                 .push(request.setContext(peers.context()).build());
                     }
                 };
-        // One at a time: who came second would send the same bytes, or find the agent restarting.
+        // One push per client at a time: a second would send the same bytes, or find the agent
+        // restarting.
         Lock turn = turns.computeIfAbsent(client.id(), _ -> new ReentrantLock());
         while (!turn.tryLock(1, TimeUnit.SECONDS)) {
             if (Context.current().isCancelled()) {
@@ -257,7 +258,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 steps);
     }
 
-    /** The agent itself comes first, because its methods may need the new one. */
+    /** The agent's own upgrade comes first, because its methods may need the new version. */
     private static List<String> inOrder(List<String> methods, MethodStatements said) {
         return Stream.concat(
                         Stream.of(PackageManifest.AGENT).filter(said.rollouts()::containsKey),
@@ -266,7 +267,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 .toList();
     }
 
-    /** Asks for the methods that a client needs, and for those that its agent has besides. A silent one is dialled once. */
+    /** Pushes the methods that a client needs or already has. An unreachable agent is dialled only once. */
     private Map<String, MethodPusher.Result> pushAll(
             Client client, Endpoint address, MethodStatements said) throws InterruptedException {
         Map<String, MethodPusher.Result> results = new LinkedHashMap<>();
@@ -285,7 +286,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             }
         }
         if (results.values().stream().noneMatch(MethodPusher.Result::passing)) {
-            // It neither needs nor has the others any more.
+            // Clear the failures of methods that the client no longer needs or has.
             said.rollouts().keySet().stream()
                     .filter(method -> !results.containsKey(method))
                     .forEach(method -> failures.remove(new Key(client.id(), method)));
@@ -293,9 +294,12 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         return results;
     }
 
-    // ---------------------------------------------------------------- before a job
+    // Before a job
 
-    /** A job goes on with the version that its agent has, when a newer one cannot be brought. Of several sources, one without its method fails alone. */
+    /**
+     * Pushes a job's methods. If an upgrade fails, the job uses the installed version. If the job has several sources, a
+     * missing method fails only its own source.
+     */
     @Override
     public void prepare(JobRecord job, Consumer<LogLine> log)
             throws RemoteException, InterruptedException {
@@ -311,7 +315,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             MethodPusher.Result result =
                     push(client.get(), JobPlanner.agentOf(lookup, job), method, said);
             if (!said.rollouts().containsKey(method)) {
-                continue; // nothing could be pushed, and the order says what is wrong
+                continue; // there is no package to push; the job reports any problem
             }
             result.steps().forEach(step -> log.accept(line(LogLine.Level.INFO, step)));
             if (result.problem().isEmpty()) {
@@ -335,9 +339,9 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         return LogLine.newBuilder().setLevel(level).setMessage(message).build();
     }
 
-    // ---------------------------------------------------------------- by itself
+    // Background maintenance
 
-    /** Begins to look after this node's packages, and the agents of its site. */
+    /** Starts maintaining this node's packages and the agents of its site. */
     public void start(IdleBackoff backoff) {
         if (site != Site.WITNESS) {
             every(backoff, () -> packages.level(MethodStatements.in(record.get()).packages()));
@@ -362,12 +366,12 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         });
     }
 
-    /** @return the visits that it begins */
+    /** Starts a check of each agent that is due, and returns the started checks. */
     List<Future<?>> round() {
         ClusterState state = record.get();
         MethodStatements said = MethodStatements.in(state);
         if (said.all().isEmpty() || !fellows.looksAfterAgents()) {
-            // When its turn comes again, it asks all anew.
+            // Recheck all agents when this node becomes responsible again.
             visits.clear();
             failures.clear();
             return List.of();
@@ -392,7 +396,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         return begun;
     }
 
-    /** Where a client's agent of this site listens. A device takes no packages. */
+    /** Returns the address of a client's agent at this site; empty for devices, which take no packages. */
     private Optional<Endpoint> address(Client client) {
         boolean standIn = site == Site.DR && !StateQueries.in(record.get()).isSurvivor(client);
         return (standIn ? client.view().drAddress() : Optional.of(client.view().address()))
@@ -404,7 +408,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             dialling.acquire();
             try {
                 MethodStatements said =
-                        MethodStatements.in(record.get()); // of now: the wait may have been long
+                        MethodStatements.in(record.get()); // reread: the wait may have been long
                 visits.put(
                         client.id(), new LastRound(said.digest(), version, clock.instant(), SOON));
                 if (pushAll(client, address, said).values().stream()
@@ -417,10 +421,10 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 dialling.release();
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // The service was closed.
         } catch (RuntimeException e) {
             LOG.warn(
-                    "Client {} was not asked for its methods: {}",
+                    "Client {} could not be queried for its methods: {}",
                     client.view().name(),
                     e.toString());
         } finally {
@@ -428,7 +432,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         }
     }
 
-    // ---------------------------------------------------------------- asked from outside
+    // MethodApi
 
     @Override
     public Repository methods(@Nullable String name) {

@@ -30,12 +30,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * One run of the push protocol, with one agent about one method. In its order: the node asks whether the agent has the
- * method; the agent answers with its version; the node pushes what is missing or older; the agent acknowledges. Whatever the
- * agent says, a run ends, and sends a package about once. For one thread; blocks.
+ * One run of the push protocol, for one agent and one method: the node queries the agent's version, pushes the package if it is
+ * missing or older, and the agent acknowledges. Whatever the agent replies, a run terminates and sends a package about once.
+ * Blocks; not thread-safe.
  */
 final class MethodPusher {
-    /** An agent has to stop, and the new one to start, or to fail and make way again. */
+    /** Allows for the old agent to stop, and for the new one to start, or to fail and roll back. */
     private static final Duration RESTART = Duration.ofMinutes(3);
 
     private static final Duration PAUSE = Duration.ofMillis(300);
@@ -51,11 +51,11 @@ final class MethodPusher {
     }
 
     /**
-     * How a run has ended.
+     * The outcome of a run.
      *
-     * @param version that the agent has now
-     * @param problem why that is not the one that is meant for it
-     * @param passing whether the problem may be gone at the next try
+     * @param version the version that the agent has now
+     * @param problem why the agent does not have the intended version
+     * @param retryable whether the problem may be gone at the next attempt
      * @param installed the names of all packages that the agent has
      */
     record Result(
@@ -75,7 +75,7 @@ final class MethodPusher {
     private final List<String> refused = new ArrayList<>();
     private QueryReply has = QueryReply.getDefaultInstance();
 
-    /** @param wanted asked before each part and each pause; the run ends when it says no */
+    /** @param stillWanted checked before each part and each wait; the run ends when it returns false */
     MethodPusher(
             Agent agent,
             UUID client,
@@ -112,7 +112,7 @@ final class MethodPusher {
         }
     }
 
-    /** Why the agent has not taken what an administrator says of this method, or of its vendors. */
+    /** Returns why the agent rejected an administrator's statement about this method or its vendors. */
     private Optional<String> refusal() {
         List<String> subjects =
                 Stream.concat(
@@ -151,7 +151,7 @@ final class MethodPusher {
         return result(Optional.of(problem), false);
     }
 
-    /** Asks; and again with the statements, when the agent knows others. They may make it remove a package. */
+    /** Queries the agent, and sends the statements if its digest differs. They may make it remove a package. */
     private void ask() throws InterruptedException {
         has = agent.query(question());
         if (!has.getPlatform().isEmpty()

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * The signed statements about vendors and methods in the cluster state. Signatures are not checked here: agents do that. Pure.
  *
- * @param digest as an agent has it that knows just these
+ * @param digest equals the digest of an agent that has exactly these statements
  */
 record MethodStatements(
         List<SignedAdminStatement> all, Map<String, MethodRollout> rollouts, String digest) {
@@ -38,7 +38,7 @@ record MethodStatements(
         return new MethodStatements(all, rollouts, SignedAdminStatement.digest(all));
     }
 
-    /** One that a later release has written must not stop the jobs. */
+    /** Skips an unparseable statement, so that one written by a later release does not stop jobs. */
     private static Optional<SignedAdminStatement> read(VersionedResource stored) {
         try {
             return Optional.of(

@@ -24,7 +24,7 @@ public final class ClockJumpDetector implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClockJumpDetector.class);
     private static final Duration TOLERANCE = Duration.ofHours(1);
 
-    /** The time for which a machine was off cannot be told from a jump. */
+    /** Larger, because a machine's downtime cannot be distinguished from a jump. */
     private static final Duration REBOOT_TOLERANCE = Duration.ofDays(1);
 
     private static final long SAVE_MINUTES = 10;
@@ -38,7 +38,7 @@ public final class ClockJumpDetector implements AutoCloseable {
                     Thread.ofVirtual().name("clock-guard").factory());
     private Reading last;
 
-    /** In milliseconds. {@code pause} is the part of past jumps that has not really passed yet. */
+    /** A reading of both clocks. {@code pauseMillis} is the part of past jumps that real time has not caught up with yet. */
     private record Reading(String boot, long wall, long uptime, long pause) {
         Reading next(String bootNow, long wallNow, long uptimeNow) {
             boolean sameBoot = boot.equals(bootNow) && uptimeNow >= uptime;
@@ -62,7 +62,7 @@ public final class ClockJumpDetector implements AutoCloseable {
         save();
     }
 
-    /** Watches until it is closed. Every node does, since any may come to lead. */
+    /** Monitors the clock until closed. Runs on every node, since any may become leader. */
     public static ClockJumpDetector start(Path file, InstantSource wall) {
         // On Linux, nanoTime counts from the boot in every process.
         ClockJumpDetector guard =
@@ -87,7 +87,7 @@ public final class ClockJumpDetector implements AutoCloseable {
         return Duration.ofMillis(last.pause());
     }
 
-    /** Takes the present time for right. */
+    /** Accepts the current time as correct, which ends the pause. */
     synchronized void confirm() {
         last = new Reading(boot, wall.millis(), uptimeMillis.getAsLong(), 0);
         save();

@@ -7,21 +7,21 @@ import io.holdfast.standard.Site;
  * Decides whether a piece that has expired at a site is still a GC root there: it is until all conditions for deletion hold. Pure;
  * shared by the mark phase and its report.
  *
- * @param stays whether it is a root
- * @param kind why, in words that many pieces share
+ * @param stays whether the piece remains a GC root
+ * @param kind a generic explanation, by which the report groups pieces
  */
 record ExpiredPieceRules(boolean stays, String kind) {
     /**
-     * What the leader knows of it.
+     * What the leader knows about an expired piece.
      *
-     * @param lasting whether no forced move can take the expiry back
-     * @param buried whether the site's catalog has its tombstone; only what has expired at both sites gets one
-     * @param keeperHolds whether the store of the site that keeps it was seen, just now, to hold it whole
-     * @param onHold whether a legal hold names it by now
+     * @param irreversible whether the expiry would survive a forced failover
+     * @param hasTombstone whether the site's catalog has its tombstone; only pieces expired at both sites get one
+     * @param heldByOtherSite whether the site that keeps the piece was just seen to store all of it
+     * @param onHold whether a legal hold now covers it
      */
     record Known(boolean lasting, boolean buried, boolean keeperHolds, boolean onHold) {}
 
-    /** The fate of a piece at a site where it has expired ({@link ExpiredPiece#isAt}). */
+    /** Decides for a site at which the piece has expired ({@link ExpiredPiece#isAt}). */
     static ExpiredPieceRules of(ExpiredPiece expiry, Site site, Known known) {
         if (!expiry.isAt(site)) {
             throw new IllegalArgumentException(

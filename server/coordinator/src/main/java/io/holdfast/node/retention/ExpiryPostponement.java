@@ -11,7 +11,7 @@ import java.time.Duration;
 final class ExpiryPostponement {
     private ExpiryPostponement() {}
 
-    /** @param changed when the policy was changed, which takes effect after {@code delay}; 0 for never */
+    /** @param policyChangedMicros when the policy was last changed, or 0; a change takes effect after {@code delay} */
     static SiteRetentionPlan.Verdict apply(
             CatalogRecord record,
             BackupMarks marks,

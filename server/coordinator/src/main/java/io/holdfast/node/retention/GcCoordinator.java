@@ -55,7 +55,7 @@ public final class GcCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(GcCoordinator.class);
     private static final int MAX_NAMED = 5;
 
-    /** How long it counts what was seen: another node may lead by now. */
+    /** Older observations are not reported, because another node may lead by now. */
     private static final Duration SEEN = Duration.ofHours(1);
 
     private static final Duration ACKNOWLEDGED = Duration.ofSeconds(5);
@@ -117,9 +117,9 @@ public final class GcCoordinator {
         return retention;
     }
 
-    // ---------------------------------------------------------------- rounds
+    // Rounds
 
-    /** What is due now. */
+    /** Runs the expiries and GC steps that are due. */
     public void round() {
         try {
             var _ = work(false);
@@ -130,7 +130,7 @@ public final class GcCoordinator {
         }
     }
 
-    /** The storages that do not answer, or whose deletion fails or waits for jobs, as they were seen last. */
+    /** Returns the last known problems: unreachable storages, failed or blocked deletion, and a clock jump. */
     public List<Fact> facts() {
         List<Fact> facts = new ArrayList<>(outages.facts());
         facts.addAll(failures(log.state().gcRuns(), log.state().epoch()));
@@ -145,7 +145,7 @@ public final class GcCoordinator {
         return facts;
     }
 
-    /** The stores whose newest run that has ended in this epoch has failed. */
+    /** Returns a fact for each store whose last finished run in this epoch failed. */
     static List<Fact> failures(List<GcRun> runs, Epoch epoch) {
         Map<String, GcRun> newest = new LinkedHashMap<>();
         runs.stream()
@@ -196,7 +196,7 @@ public final class GcCoordinator {
                 .toList();
     }
 
-    /** Everything now, whether it is due or not. */
+    /** Runs expiry, mark and sweep immediately, whether or not they are due. */
     public GcView collect() {
         try {
             return view(work(true));
@@ -228,7 +228,7 @@ public final class GcCoordinator {
         settle(lookup, seen, ending);
         OptionalLong skew = standings.skew(lookup.state(), seen);
         waits = new Waits(collectors.nowMicros(), waits(lookup, seen));
-        // The members of a pool for which the same step is due take it together, as one task.
+        // Pool members that are due for the same step run it together, as one task.
         Map<Due, List<StoreGcClients.Store>> due = new LinkedHashMap<>();
         for (Response store : seen) {
             if (store.reachable()) {
@@ -256,17 +256,14 @@ public final class GcCoordinator {
         return expiries.stream().map(ExpiredPiece::header).toList();
     }
 
-    /** Asks all stores now for what one site keeps; nobody when there is nothing of the kind. */
+    /** Queries all stores for the pieces that only one site keeps, if there are any. */
     private SurvivingCopyProof holdings(StateQueries lookup) throws InterruptedException {
         List<ExpiredPiece> kept = SurvivingCopyProof.kept(lookup.state());
         return new SurvivingCopyProof(
                 lookup, kept.isEmpty() ? List.of() : look(headers(kept)), kept);
     }
 
-    /**
-     * Asks the stores of a site for the PIECE frames of rows, each for those that belong to it. A site that was
-     * declared lost holds nothing.
-     */
+    /** Returns the pieces among {@code rows} that their stores at a site hold. An abandoned site holds nothing. */
     private Set<UUID> holding(StateQueries lookup, Site at, List<CatalogRow> rows)
             throws InterruptedException {
         Set<UUID> held = new HashSet<>();
@@ -301,7 +298,8 @@ public final class GcCoordinator {
 
     private void expireDue(boolean now, List<Response> seen) throws InterruptedException {
         long time = collectors.nowMicros();
-        // Both end a wait in which nothing was swept: first the record must take in what is listed.
+        // A change of either can unblock sweeps, so the cluster state must first adopt what the
+        // catalogs list.
         List<Number> waited =
                 List.of(
                         log.state().resources(Resource.Type.REVOCATION).size(),
@@ -322,9 +320,9 @@ public final class GcCoordinator {
         }
     }
 
-    /** Whether no forced move can take back what this state has expired. */
+    /** Whether this state's expiries would survive a forced failover. Waits briefly for the other site's acknowledgement. */
     private boolean isLasting(ClusterState state) throws InterruptedException {
-        // Every expiry of the state stands at or before this index.
+        // Every expiry of the state is at or before this index.
         long index = log.appliedIndex();
         return state.expiries().isEmpty()
                 || standings.abandoned(state).isPresent()
@@ -357,11 +355,11 @@ public final class GcCoordinator {
         return step != GcScheduler.Step.SWEEP || now || !frozen ? step : GcScheduler.Step.NOTHING;
     }
 
-    /** @param stores of one name and site, so that the same is known of each */
+    /** @param stores must share one storage name and site, so that the same facts apply to all */
     private StoreGcDriver.Orders orders(List<StoreGcClients.Store> stores, long skew) {
         StoreGcClients.Store store = stores.getFirst();
         return new StoreGcDriver.Orders() {
-            // After a mark, those at which it was done.
+            // After a mark, only the stores at which it succeeded.
             private List<StoreGcClients.Store> toSweep = stores;
 
             @Override
@@ -389,7 +387,7 @@ public final class GcCoordinator {
         };
     }
 
-    /** What is known now where the other site keeps something; empty while a proof would not last. */
+    /** Gathers fresh proof of the pieces that the other site keeps; empty while the expiries are still reversible. */
     private Optional<StoreGcDriver.Known> proven(StateQueries lookup, StoreGcClients.Store store)
             throws InterruptedException {
         if (!isLasting(lookup.state())) {
@@ -426,9 +424,9 @@ public final class GcCoordinator {
     }
 
     /**
-     * When a sweep was tried last that deleted nothing.
+     * Returns when the last unsuccessful sweep was attempted.
      *
-     * @param proven whether a mark comes before it: when the newest one was not done, that was the try
+     * @param needsMark whether a mark precedes each sweep; an unsuccessful newest mark then counts as an attempt
      */
     private static Optional<Long> last(
             ClusterState state, StoreGcClients.Store store, boolean proven) {
@@ -453,7 +451,7 @@ public final class GcCoordinator {
                                 && r.epoch().equals(state.epoch()));
     }
 
-    /** Forgets the expiries whose pieces have been gone from all stores for a grace. */
+    /** Drops the expiries whose pieces have been absent from all stores for the grace period. */
     private void settle(StateQueries lookup, List<Response> seen, List<ExpiredPiece> asked) {
         if (lookup.state().abandoned().isPresent()
                 || asked.isEmpty()
@@ -495,9 +493,9 @@ public final class GcCoordinator {
         return duration.toMillis() * 1_000;
     }
 
-    // ---------------------------------------------------------------- for people
+    // Operator commands
 
-    /** Everything that is known now. */
+    /** Queries the stores and returns the status of garbage collection. */
     public GcView view() {
         try {
             return view(look(List.of()));
@@ -512,7 +510,7 @@ public final class GcCoordinator {
         return report.view(seen, holdings(StateQueries.in(log.state())), !guard.pause().isZero());
     }
 
-    /** Lets expiry go on after a jump of the clock. */
+    /** Resumes expiry after a clock jump. */
     public GcView confirmClock() {
         guard.confirm();
         return view();
@@ -522,7 +520,7 @@ public final class GcCoordinator {
         return retention(log.state(), Duration.ZERO);
     }
 
-    /** What retention would decide after some time if this were the cluster state, and nothing else happened. */
+    /** Previews what retention would decide for the given state after {@code ahead}, if nothing else changed. */
     public RetentionView retention(ClusterState record, Duration ahead) {
         try {
             return retention.view(
@@ -562,9 +560,9 @@ public final class GcCoordinator {
         return view();
     }
 
-    // ---------------------------------------------------------------- why
+    // Dry run
 
-    /** Why every byte stays or goes. */
+    /** Explains for each store what garbage collection would keep or delete, and why. */
     public GcPlanView plan() {
         try {
             List<Response> seen = look(List.of());

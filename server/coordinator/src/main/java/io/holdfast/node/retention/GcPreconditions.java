@@ -30,7 +30,7 @@ final class GcPreconditions {
     private final StoreGcClients collectors;
     private final Duration delay;
 
-    /** @param delay after which a site that an operator has abandoned counts as lost */
+    /** @param abandonDelay how long after an operator abandons a site it counts as lost */
     GcPreconditions(Site site, PeerMonitor watch, StoreGcClients collectors, Duration delay) {
         this.site = site;
         this.watch = watch;
@@ -76,7 +76,7 @@ final class GcPreconditions {
                 abandoned(state).map(AbandonedSite::site));
     }
 
-    /** A lost member leaves once the backups that only it had have expired, so expiry cannot wait for its clock. */
+    /** Expiry must not wait for the clock of a member that is being removed: a lost one leaves only after its backups expire. */
     private static boolean isTakenOut(ClusterState state, StoreGcClients.Store store) {
         return PoolQueries.at(state, store.name())
                 .filter(pool ->
@@ -85,7 +85,7 @@ final class GcPreconditions {
                 .isPresent();
     }
 
-    /** A site that was declared lost counts as lost here once the delay is over: it may still be heard, and ends it. */
+    /** Returns the abandoned site once the delay is over. Until then the site may reappear, which cancels the declaration. */
     Optional<AbandonedSite> abandoned(ClusterState state) {
         return state.abandoned()
                 .filter(a -> collectors.nowMicros() - a.timeMicros() >= delay.toMillis() * 1_000);
@@ -95,7 +95,7 @@ final class GcPreconditions {
         return state.mbr().filter(m -> !m.nodes(site.peer()).isEmpty()).isEmpty();
     }
 
-    /** The role of a store's site in this epoch, or what keeps it from being settled in it. */
+    /** Returns the role of a store's site in this epoch, or the reason why it has no stable role. */
     private String role(ClusterState state, StoreGcClients.Store store) {
         if (store.site() == site) {
             return state.draining().isPresent() ? "DRAINING" : "ACTIVE";
@@ -119,7 +119,7 @@ final class GcPreconditions {
         return "STANDBY";
     }
 
-    /** What the log says, or silence that the log does not know of yet. */
+    /** Returns the recorded time out of sync, or the time since the last contact if that is longer. */
     private long outOfSyncMillis(ClusterState state) {
         long now = collectors.nowMicros();
         long recorded =

@@ -153,7 +153,7 @@ final class GcReporter {
                 run.bytes());
     }
 
-    /** Asks one store why each of its bytes stays or goes. */
+    /** Asks one store what it would keep or delete, and why. */
     GcPlanView.Store plan(
             StateQueries lookup,
             Response seen,

@@ -9,27 +9,24 @@ import java.util.Optional;
 final class GcScheduler {
     private GcScheduler() {}
 
-    /** What to order now. */
+    /** The GC step to order next. */
     enum Step {
-        /** Nothing yet. */
         NOTHING,
-        /** A mark. */
         MARK,
-        /** A sweep. */
         SWEEP
     }
 
     /**
-     * A mark of the store that has fossils.
+     * A mark run that found unused chunks (fossils).
      *
-     * @param madeMicros leader's time when they were made
-     * @param sessions of then that are open still
-     * @param confirmed whether a second mark has found them too
+     * @param madeMicros when it ran, by the leader's clock
+     * @param sessions how many sessions from that time are still open
+     * @param confirmed whether a second mark has also found the chunks unused
      */
     record Fossils(long madeMicros, int sessions, boolean confirmed) {}
 
     /**
-     * The first line that fits:
+     * Chooses the next step by the first rule that matches:
      *
      * <pre>
      * work is under way                                       nothing
@@ -40,10 +37,10 @@ final class GcScheduler {
      * anything else                                           nothing
      * </pre>
      *
-     * @param working whether the store works
-     * @param frozen whether a sweep would be refused, and marks are to go on meanwhile
-     * @param marks those of the present epoch
-     * @param grace of the store
+     * @param working whether the store is running a GC step
+     * @param frozen whether a sweep would be refused, while marks should continue
+     * @param marks the store's marks in the current epoch
+     * @param grace the store's minimum time between a mark and its confirmation
      * @param every the period
      * @param lastMark leader's time of the newest mark that was tried
      * @param lastSweep leader's time of the newest sweep that was tried and deleted nothing
@@ -76,8 +73,8 @@ final class GcScheduler {
     }
 
     /**
-     * Whether a frozen store may be marked once more: a store keeps {@link GcState#MAX_RUNS} marks, and the
-     * last of them is for the mark that proves its sweep.
+     * Whether a frozen store may be marked again. It keeps {@link GcState#MAX_RUNS} marks, and the last is reserved for the
+     * mark that precedes its sweep.
      */
     static boolean leavesRoom(int marks) {
         return marks < GcState.MAX_RUNS - 1;

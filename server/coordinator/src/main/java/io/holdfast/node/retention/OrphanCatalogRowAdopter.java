@@ -34,8 +34,8 @@ final class OrphanCatalogRowAdopter {
     private OrphanCatalogRowAdopter() {}
 
     /**
-     * The same for the passive site's rows of revoked clients. Nobody waits for these to arrive, and a row whose job the cluster
-     * state has not got would count as protected in the end. Not before a site that was lost has handed over its own.
+     * Adopts the passive site's rows of revoked clients. Nothing waits for their replication, and a row without a job would
+     * eventually count as protected. Skipped until a lost site has been reconciled.
      */
     static void adoptPassive(RaftClusterStateStore log, NodeRpcClients peers) {
         StateQueries lookup = StateQueries.in(log.state());
@@ -61,7 +61,7 @@ final class OrphanCatalogRowAdopter {
         }
     }
 
-    /** Writes those into the cluster state that their store still has. */
+    /** Adds the listed orphans to the cluster state, if their store still has them. */
     static void adopt(RaftClusterStateStore log, NodeRpcClients peers, List<CatalogPiece> listed) {
         StateQueries lookup = StateQueries.in(log.state());
         adopt(log, peers, listed, row -> Optional.of(lookup.physical(row).endpoint()));
@@ -76,7 +76,7 @@ final class OrphanCatalogRowAdopter {
             try {
                 Optional<Endpoint> store =
                         stores.apply(Identifier.parse(job.row().orElseThrow().location()));
-                // The question also takes back the marks that the piece has got.
+                // This call also clears any GC marks on the piece.
                 if (store.isPresent()
                         && peers.storage(store.get())
                                 .holds(job.id(), job.pieceHeader().orElseThrow())) {
@@ -95,7 +95,7 @@ final class OrphanCatalogRowAdopter {
         }
     }
 
-    /** Their jobs, as the cluster state should have them. Pure. */
+    /** Reconstructs the job records of listed pieces that the cluster state lacks. Pure. */
     static List<JobRecord> unrecorded(ClusterState state, List<CatalogPiece> listed) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return listed.stream()

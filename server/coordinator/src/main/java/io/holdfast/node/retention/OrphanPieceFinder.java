@@ -39,14 +39,14 @@ final class OrphanPieceFinder {
     private OrphanPieceFinder() {}
 
     /**
-     * What a client has that the active site does not list.
+     * A client's backups that the active site's catalogs do not list.
      *
-     * @param frames that no catalog of either site lists
-     * @param elsewhere rows of the passive site, whose pieces no store of the active one has
+     * @param unlisted pieces that no catalog of either site lists
+     * @param passiveOnly rows of the passive site whose pieces no store of the active site has
      */
     record Found(List<PieceHeader> frames, List<CatalogRow> elsewhere) {}
 
-    /** Looks in the stores that answer. All catalogs must, of both sites: one of them may be new. Blocks. */
+    /** Searches the reachable stores. All catalogs of both sites must respond, since one may be new and incomplete. Blocks. */
     static Found find(NodeRpcClients peers, StateQueries lookup, UUID client) {
         Set<ChunkId> known = new HashSet<>(headers(CatalogResponses.pieces(peers, lookup).whole()));
         Map<ChunkId, CatalogRow> elsewhere = new LinkedHashMap<>();
@@ -93,7 +93,7 @@ final class OrphanPieceFinder {
         return listed.stream().map(one -> one.row().header()).toList();
     }
 
-    /** Those of the passive site's rows that can be ended: of a revoked client, and never protected. Pure. */
+    /** Returns the passive site's rows that can be expired: a revoked client's backups that were never protected. Pure. */
     static List<CatalogRow> givenUp(
             List<CatalogRow> elsewhere, ClusterState state, long nowMicros) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
@@ -111,8 +111,8 @@ final class OrphanPieceFinder {
     }
 
     /**
-     * Those of some pieces that may end now. A frame that a catalog or the cluster state has come to know since is a backup, and is
-     * taken back; while a catalog is silent, all unlisted ones wait. Blocks.
+     * Returns the due pieces that may still expire. Cancels the expiry of an unlisted piece that a catalog or job now refers
+     * to. While a catalog is unreachable, all unlisted pieces wait. Blocks.
      */
     static List<StateCommand.Expiring> stillToEnd(
             RaftClusterStateStore log, NodeRpcClients peers, List<StateCommand.Expiring> due) {
@@ -147,16 +147,16 @@ final class OrphanPieceFinder {
         } catch (ApiException e) {
             LOG.info("Backups that no catalog listed will expire later: {}", e.getMessage());
         }
-        // The questions took time, in which one may have been taken back.
+        // An expiry may have been cancelled during the queries.
         ClusterState now = log.state();
         return ending.stream().filter(one -> now.ending(one.piece()).isPresent()).toList();
     }
 
     /**
-     * Those of them that can be ended, and have not been. What a job that the cluster state knows has left is reported, or goes by
-     * itself; one that it never heard of may still be handed over by a site that was lost. Pure.
+     * Returns the unlisted pieces that can be expired and are not yet. Skips pieces of known jobs, which are recorded or
+     * collected anyway, and pieces whose job a lost site may still hand over. Pure.
      *
-     * @param state read after they were found
+     * @param state must have been read after the pieces were found
      */
     static List<StateCommand.Expiring> toEnd(
             List<PieceHeader> found, ClusterState state, long nowMicros, String why) {

@@ -21,7 +21,7 @@ final class PostRecoveryExpiryPause {
 
     private PostRecoveryExpiryPause() {}
 
-    /** When the pause ends, epoch microseconds; 0 where there is none. */
+    /** Returns when the pause ends; 0 if there is none. */
     static long until(ClusterState state, Duration delay) {
         return awaitsReview(state)
                 ? Long.MAX_VALUE
@@ -62,7 +62,7 @@ final class PostRecoveryExpiryPause {
                                                         state, item)));
     }
 
-    /** What a verdict is during the pause; empty after it. */
+    /** Returns the postponed verdict during the pause; empty after it. */
     static Optional<SiteRetentionPlan.Verdict> waiting(
             ClusterState state, Duration delay, long nowMicros, SiteRetentionPlan.Verdict verdict) {
         long until = afterRecovery(state, delay);

@@ -58,7 +58,7 @@ final class RetentionGrouping {
                 + (isClean(backup) ? "" : UNCLEAN);
     }
 
-    /** Each machine has its own series: the other one's backups do not have what was written on it. */
+    /** Each machine has its own series, because the other machine's backups lack its changes. */
     private static String unconfirmedSuffix(CatalogRecord backup) {
         return "\nunconfirmed at " + BackupFacts.of(backup).machine().orElse(Site.LOCAL);
     }
@@ -72,7 +72,7 @@ final class RetentionGrouping {
         return machinesOf(backup).unconfirmed(backup).isEmpty();
     }
 
-    /** Two backups of one WAL job share their time. A microsecond for each second of WAL makes the longer one the newer. */
+    /** Two backups of one WAL job have the same time. Adding a microsecond per second of WAL makes the longer one sort as newer. */
     static long timeMicros(CatalogRecord backup) {
         long seconds =
                 WalSource.coveredUntil(backup.optional()).getEpochSecond()
@@ -126,11 +126,11 @@ final class RetentionGrouping {
         try {
             return lookup.policy(client).lockUntilExpiry();
         } catch (ApiException e) {
-            return false; // its policy is gone, so nothing of it expires
+            return false; // its policy is gone, so none of its backups expire
         }
     }
 
-    /** A folder above a source is known to hold it only where no rule can leave it out. */
+    /** A parent folder covers a source only if no exclude rule could omit it. */
     private static boolean holds(List<String> sources, String source, BackupRules rules) {
         boolean takesAll =
                 rules.exclude().isEmpty()
@@ -161,7 +161,7 @@ final class RetentionGrouping {
         try {
             return lookup.schedule(client).map(ScheduleResource::zone);
         } catch (ApiException e) {
-            return Optional.empty(); // its group is gone, so nothing of it expires
+            return Optional.empty(); // its group is gone, so none of its backups expire
         }
     }
 }

@@ -67,11 +67,9 @@ public final class RetentionService {
     private final InstantSource clock;
 
     /**
-     * Of a node.
-     *
-     * @param shown whether a job's piece may be shown DR_PROTECTED
-     * @param delay after which it ends what an operator has ended; zero: at once
-     * @param notice the same for what retention ends
+     * @param isShownProtected whether a job's piece may be shown as DR_PROTECTED
+     * @param undeleteDelay how long an operator's expiry can be undone; zero to expire immediately
+     * @param noticePeriod the same for an expiry by policy
      */
     RetentionService(
             RaftClusterStateStore log,
@@ -88,12 +86,12 @@ public final class RetentionService {
         this.shown = shown;
     }
 
-    /** Whether the piece of a PIECE frame has expired at a site, as far as a state says. */
+    /** Whether the piece with this header has expired at a site. */
     public static boolean isExpired(ClusterState state, ChunkId header, Site site) {
         return state.expiries().stream().anyMatch(e -> e.header().equals(header) && e.isAt(site));
     }
 
-    /** Whether the catalog of a site in this role takes a row without its piece, since that has expired. */
+    /** Whether a site's catalog may accept a row without its piece, because the piece has expired. */
     public static boolean isListedWithout(
             ClusterState state, ChunkId header, Site site, String role) {
         return role.equals("STANDBY") && isExpired(state, header, site)
@@ -106,16 +104,17 @@ public final class RetentionService {
                                                 && !e.isUnlisted());
     }
 
-    /** Which of some pieces a site's stores hold whole, as they answer now; what does not answer holds none. */
+    /** Finds which pieces a site's stores currently hold completely. An unreachable store holds none. */
     interface Stores {
         Set<UUID> holding(StateQueries lookup, Site site, List<CatalogRow> rows)
                 throws InterruptedException;
     }
 
-    // ---------------------------------------------------------------- retention
+    // Expiry by policy
 
     /**
-     * The retention series of a piece: those with the same sources. An incomplete piece displaces none that may have what it lacks, and an imported one none of ours.
+     * Returns the key of a backup's retention series: the client's backups of the same sources. Incomplete and imported backups
+     * form separate series, so that they displace no regular backup.
      */
     static String series(CatalogRecord record) {
         boolean whole =
@@ -131,13 +130,10 @@ public final class RetentionService {
                                 .getOrDefault(CatalogRecord.SOURCES, record.dataPiece()));
     }
 
-    /** Every catalogued piece with what retention says of it at each site. */
+    /** A catalog row with its retention verdict for each site. */
     record Decisions(CatalogRow row, SiteRetentionPlan.Verdict verdict) {}
 
-    /**
-     * What retention says of every piece that is catalogued at the active site. What would be kept by one
-     * site alone is looked for in that site's stores first.
-     */
+    /** Evaluates retention for all pieces in the active catalogs. A piece that only one site would keep is first verified there. */
     List<Decisions> rule(StateQueries lookup, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
         return rule(
@@ -217,7 +213,7 @@ public final class RetentionService {
                 .toList();
     }
 
-    /** By the leader's clock, epoch microseconds; each store counts for itself besides. */
+    /** Returns when a backup's lock ends by the leader's clock; 0 without a lock. Each store also enforces the lock itself. */
     static long lockedUntil(CatalogRecord record) {
         Duration lock = PolicyResource.lock(record.optional());
         return lock.isZero() ? 0 : record.backupTimeMicros() + micros(lock);
@@ -231,14 +227,14 @@ public final class RetentionService {
         return duration.toMillis() * 1_000;
     }
 
-    /** Which of some pieces a site's stores hold whole. */
+    /** Finds which of the given pieces a site's stores hold completely. */
     interface Proofs {
         Set<UUID> holding(Site site, List<UUID> pieces) throws InterruptedException;
     }
 
     /**
-     * The plan in which each piece that one site would keep alone was found there. What a site turns out to
-     * lack takes the place of nothing else there, so others may be kept by it alone then, and are asked for too.
+     * Plans until every piece that only one site would keep is verified there. A missing piece displaces no other, which may
+     * leave further pieces to verify.
      */
     static SiteRetentionPlan plan(
             List<SiteRetentionPlan.Piece> pieces,
@@ -273,7 +269,7 @@ public final class RetentionService {
         }
     }
 
-    /** Whether a job's piece is DR_PROTECTED. A job that is forgotten was; then its stores alone answer. */
+    /** Whether a job's piece is DR_PROTECTED. True for a dropped job, for which only the check of the stores applies. */
     private boolean isProtected(StateQueries lookup, UUID job) {
         return lookup.state().job(job).map(shown::test).orElse(true);
     }
@@ -309,11 +305,16 @@ public final class RetentionService {
                 submit(OrphanPieceFinder.stillToEnd(log, peers, all), who, Optional.empty()));
     }
 
-    /** Proposes the expiry of what retention lets go. @return how many expired, at one site or both */
+    /**
+     * Expires the backups that their policies no longer keep.
+     *
+     * @return how many expired, at one site or both
+     */
     int expireDue(long nowMicros, boolean clockTrusted, Stores stores) throws InterruptedException {
         OrphanCatalogRowAdopter.adoptPassive(log, peers);
         int count = 0;
-        // A piece that is not seen displaces none: without a silent catalog, retention keeps more.
+        // Skipping an unreachable catalog is safe: unseen pieces displace none, so retention keeps
+        // more.
         var parts = CatalogResponses.piecesInParts(peers, StateQueries.in(log.state()), 20_000);
         while (parts.hasNext()) {
             count += expireDue(parts.next(), nowMicros, clockTrusted, stores);
@@ -428,13 +429,13 @@ public final class RetentionService {
                         .toList());
     }
 
-    /** The end that comes for a piece by name; none while a hold keeps it. */
+    /** Returns a piece's pending expiry; empty while it is on hold. */
     private static Optional<PendingExpiry> ending(ClusterState state, CatalogRow row) {
         return state.ending(row.piece())
                 .filter(_ -> state.holdOn(row.piece(), row.record().client()).isEmpty());
     }
 
-    /** Why a piece stays; what was ended by name does not stay as long as its policy says. */
+    /** Returns the reason to display: a pending expiry takes precedence over the policy's reason. */
     static String reason(Optional<PendingExpiry> ending, String ruled) {
         return ending.map(e ->
                         e.reason()
@@ -454,7 +455,7 @@ public final class RetentionService {
                 .toList();
     }
 
-    // ---------------------------------------------------------------- by name
+    // Manual expiry
 
     public List<ExpiryView> expire(Requests.Expire request) {
         StateQueries lookup = StateQueries.in(log.state());
@@ -521,7 +522,7 @@ public final class RetentionService {
                 ending.id(), Moment.of(ending.dueMicros()), true, ending.who(), ending.reason());
     }
 
-    // ---------------------------------------------------------------- pending expiries
+    // Pending expiries
 
     public List<EndingView> endings() {
         StateQueries lookup = StateQueries.in(log.state());
@@ -580,13 +581,13 @@ public final class RetentionService {
                 expiry.reason());
     }
 
-    /** The row of a piece, also of one with a tombstone: its bytes may have come back. */
+    /** Finds a piece's row even if it has a tombstone, because its data may have reappeared. */
     private CatalogRow row(StateQueries lookup, UUID piece) {
         CatalogResponses<CatalogPiece> asked = CatalogResponses.piece(peers, lookup, piece);
         if (!asked.found().isEmpty()) {
             return asked.found().getFirst().row();
         }
-        var _ = asked.whole(); // a silent catalog may have it
+        var _ = asked.whole(); // throws if a catalog is unreachable, since it may have the row
         List<CatalogPiece> passive =
                 CatalogResponses.passive(
                                 peers, lookup, catalog -> catalog.get(piece).stream().toList())
@@ -605,7 +606,7 @@ public final class RetentionService {
         return Optional.ofNullable(operator).orElse("operator");
     }
 
-    // ---------------------------------------------------------------- holds
+    // Holds
 
     public List<HoldView> holds() {
         StateQueries lookup = StateQueries.in(log.state());

@@ -13,41 +13,38 @@ import java.util.Set;
 final class StoreGcDriver {
     private StoreGcDriver() {}
 
-    /** What is known when an order is given. */
+    /** The inputs of a mark or sweep order. */
     record Known(Set<ChunkId> expired, Proof proof, long skewMillis, GcStanding standing) {
-        /** Copies the set. */
         Known {
             expired = Set.copyOf(expired);
         }
     }
 
     /**
-     * What stands and falls with the other site.
+     * The part of an order that depends on the other site's copies.
      *
-     * @param needed whether the store lets go at all what the other site keeps
-     * @param kept those of the expired PIECE frames that the other site was seen to keep
+     * @param needed whether the store deletes any piece that the other site keeps
+     * @param kept the expired PIECE frames that the other site was seen to hold
      */
     record Proof(boolean needed, Set<ChunkId> kept) {
-        /** Copies the set. */
         Proof {
             kept = Set.copyOf(kept);
         }
 
-        /** Whether what was let go on this proof might be let go on a later one too. */
+        /** Whether a later proof still covers every piece of this one. */
         boolean standsIn(Proof later) {
             return later.kept.containsAll(kept);
         }
     }
 
-    /** The store, and what is known around it. */
+    /** The operations that the driver performs on a store. */
     interface Orders {
-        /** Asks the cluster state and the stores now; empty when nothing may be ordered. */
+        /** Queries the cluster state and the stores; empty if no order may be given now. */
         Optional<Known> ask() throws InterruptedException;
 
-        /** Orders a mark. @return whether it was done */
+        /** Orders a mark, and returns whether it succeeded. */
         boolean mark(Known known) throws InterruptedException;
 
-        /** Orders a sweep. */
         void sweep(Known known) throws InterruptedException;
     }
 

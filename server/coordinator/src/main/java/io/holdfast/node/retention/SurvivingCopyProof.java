@@ -21,18 +21,17 @@ import java.util.stream.Stream;
 /**
  * Proof that the stores of one site hold the pieces that it keeps (G5), so that the other site's store may delete them. Pure.
  *
- * @param lookup the cluster state as it was before the stores were asked
- * @param seen their answers about the PIECE frames of {@code asked}
- * @param asked expiries that one site keeps, in the order they were asked for
+ * @param queries the cluster state from before the stores were queried
+ * @param responses the stores' responses about the PIECE frames of {@code queriedPieces}
+ * @param queriedPieces the expired pieces that one site still keeps, in request order
  */
 record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<ExpiredPiece> asked) {
-    /** Copies the lists. */
     SurvivingCopyProof {
         seen = List.copyOf(seen);
         asked = List.copyOf(asked);
     }
 
-    /** The expiries that no site keeps, as many as one request takes: what they wait for is to be gone. */
+    /** Returns the pieces that have expired at both sites, up to the limit of one request. */
     static List<ExpiredPiece> ending(ClusterState state) {
         return state.expiries().stream()
                 .filter(ExpiredPiece::isEverywhere)
@@ -41,8 +40,8 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
     }
 
     /**
-     * The expiries that one site keeps, as many as one request takes: the newest, because older ones have gone
-     * where they were to go.
+     * Returns the pieces that one site still keeps, up to the limit of one request. Newest first: older ones are already
+     * deleted.
      */
     static List<ExpiredPiece> kept(ClusterState state) {
         return state.expiries().stream()
@@ -52,15 +51,12 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
                 .toList();
     }
 
-    /** Whether a site's stores let something go that the other site keeps, so that they need proof of it. */
+    /** Whether a site deletes pieces that the other site keeps, which requires proof of those copies. */
     static boolean concern(ClusterState state, Site site) {
         return state.expiries().stream().anyMatch(e -> !e.isEverywhere() && e.isAt(site));
     }
 
-    /**
-     * The pieces that the counterparts of a store, at the other site, were seen to hold whole: those of every
-     * device that is served there. A site that was declared lost proves nothing.
-     */
+    /** Returns the pieces that a store's counterparts at the other site hold completely; empty if that site is abandoned. */
     Set<UUID> ofCounterpart(StoreGcClients.Store store) {
         Site keeper = store.site().peer();
         if (lookup.state().isAbandoned(keeper)) {
@@ -83,9 +79,9 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
     }
 
     /**
-     * The expired pieces that are no roots at a store.
+     * Returns the expired pieces that are no longer GC roots at a store.
      *
-     * @param buried whether the catalog of the store's site has a piece's tombstone
+     * @param hasTombstone whether the catalog of the store's site has a piece's tombstone
      */
     List<ExpiredPiece> letGo(StoreGcClients.Store store, Predicate<UUID> buried) {
         Set<UUID> elsewhere = ofCounterpart(store);
@@ -96,7 +92,7 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
                 .toList();
     }
 
-    /** What is known of a store when it is given an order; {@code buried} as in {@link #letGo}. */
+    /** Builds the inputs of a GC order for a store; see {@link #deletablePieces}. */
     StoreGcDriver.Known known(
             StoreGcClients.Store store,
             Predicate<UUID> buried,
@@ -116,10 +112,10 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
     }
 
     /**
-     * What becomes of a piece that has expired at a store.
+     * Decides whether a store keeps an expired piece.
      *
-     * @param elsewhere as {@link #ofCounterpart} says
-     * @param lasting whether no forced move can take the expiry back
+     * @param heldElsewhere the result of {@link #heldByCounterparts}
+     * @param irreversible whether the expiry would survive a forced failover
      */
     ExpiredPieceRules fate(
             StoreGcClients.Store store,
@@ -137,7 +133,7 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
                         lookup.state().holdOn(expiry.piece(), expiry.client()).isPresent()));
     }
 
-    /** How many of them no store holds; none while a store that matters does not answer. */
+    /** Counts the queried pieces that no store holds; 0 while a store of a site that is not abandoned is unreachable. */
     int nowhere() {
         boolean known =
                 seen.stream()

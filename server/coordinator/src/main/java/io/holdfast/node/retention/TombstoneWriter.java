@@ -26,7 +26,7 @@ final class TombstoneWriter {
     private final RaftClusterStateStore log;
     private final NodeRpcClients peers;
 
-    /** Pieces whose tombstone was seen in the catalogs of a site; a tombstone never goes. */
+    /** The pieces whose tombstone was seen in each site's catalogs. Safe to cache, because tombstones are permanent. */
     private final Map<Site, Set<UUID>> buried = new EnumMap<>(Site.class);
 
     TombstoneWriter(RaftClusterStateStore log, NodeRpcClients peers) {
@@ -38,14 +38,14 @@ final class TombstoneWriter {
     }
 
     /**
-     * Puts tombstones for those of these expiries that no site keeps into the active catalogs, and looks
-     * where they have come to. Call it only with expiries that no forced move can take back.
+     * Writes tombstones to the active catalogs for pieces expired at both sites, and checks their replication. Pass only
+     * expiries that would survive a forced failover.
      */
     void bury(StateQueries lookup, List<ExpiredPiece> expiries) {
         tombstones(lookup, expiries, true);
     }
 
-    /** Looks where the tombstones of these expiries have come to. */
+    /** Checks which sites have the tombstones of these expiries, without writing any. */
     void look(StateQueries lookup, List<ExpiredPiece> expiries) {
         tombstones(lookup, expiries, false);
     }
@@ -103,7 +103,7 @@ final class TombstoneWriter {
         return java.util.Objects.requireNonNull(buried.get(site)).contains(piece);
     }
 
-    /** Forgets what is over. */
+    /** Stops tracking pieces whose deletion is complete. */
     void settled(List<UUID> pieces) {
         buried.values().forEach(set -> pieces.forEach(set::remove));
     }

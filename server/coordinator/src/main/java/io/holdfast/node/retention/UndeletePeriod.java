@@ -19,7 +19,7 @@ final class UndeletePeriod {
     private static final String WHO = "retention";
     private static final String REASON = "its policy no longer keeps it";
 
-    /** Leaves room for the endings of operators. Beyond it, backups expire without notice. */
+    /** Leaves capacity for operators' pending expiries. Beyond this limit, backups expire without notice. */
     private static final int MOST = ClusterState.MAX_ENDINGS / 2;
 
     private final RaftClusterStateStore log;
@@ -30,12 +30,12 @@ final class UndeletePeriod {
         this.period = period;
     }
 
-    /** Whether retention made this ending, and not an operator. */
+    /** Whether a pending expiry was created by retention rather than by an operator. */
     static boolean isOne(PendingExpiry ending) {
         return ending.piece().isPresent() && ending.reason().equals(REASON);
     }
 
-    /** Announces the end of these backups where that is new, and returns those that are to expire now. */
+    /** Records a pending expiry for each backup that has none, and returns the backups to expire now. */
     List<StateCommand.Expiring> announce(List<StateCommand.Expiring> unwanted, long nowMicros) {
         if (period.isZero()) {
             return unwanted;
@@ -64,14 +64,14 @@ final class UndeletePeriod {
         return due;
     }
 
-    /** Withdraws the notices of those among these backups that have one. */
+    /** Cancels retention's pending expiries of backups that their policy keeps again. */
     void withdraw(List<UUID> kept) {
         for (List<UUID> some : Lists.partition(announced(kept), StateCommand.MAX_EXPIRING)) {
             log.submit(new StateCommand.TakeBack(some, WHO, "it is kept again"));
         }
     }
 
-    /** Puts a hold on those that have a notice; otherwise the next round would end them again. */
+    /** Puts undeleted backups on hold if retention had scheduled their expiry, or the next round would schedule it again. */
     void hold(List<UUID> ids, String who) {
         for (UUID piece : announced(ids)) {
             log.submit(

@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 /**
  * Keeps the MBR file and the site state machine in sync with Raft's events and the applied state.
  *
- * @param lineage the one that this node works with; others are not listened to
- * @param machine takes events
- * @param mbr takes the newest record
+ * @param currentLineage this node's lineage; events of others are ignored
+ * @param eventSink receives events for the site state machine
+ * @param mbrSink receives the newest MBR
  */
 public record AppliedStateListener(
         Supplier<UUID> lineage, Consumer<SiteEvent> machine, Consumer<Mbr> mbr)
@@ -30,7 +30,7 @@ public record AppliedStateListener(
         handedOver(of, state).ifPresent(machine);
     }
 
-    /** The switchover that ends a lineage; empty while it goes on. */
+    /** Returns the switchover that has ended a lineage, if any. */
     static Optional<SiteEvent.SwitchoverApplied> handedOver(UUID of, ClusterState state) {
         if (state.epochs().isEmpty()) {
             return Optional.empty();

@@ -38,7 +38,7 @@ final class DivergenceHandover {
         this.logs = logs;
     }
 
-    /** What this member has to hand over of a lineage; its report is known to the leader already. */
+    /** This member's report and unprotected backups for one lineage. Cached once the leader has the preliminary report. */
     private record HandOver(
             Epoch epoch, Optional<DivergenceReport> report, List<JobRecord> offered) {}
 

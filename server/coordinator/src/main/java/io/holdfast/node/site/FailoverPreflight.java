@@ -41,7 +41,7 @@ final class FailoverPreflight {
         this.mbr = mbr;
     }
 
-    /** Looks at every other node now. */
+    /** Polls all other nodes, and reports whether this node may take over. */
     PreflightView look(SiteStateMachineDriver controller) {
         watch.round();
         SiteState state = controller.state();
@@ -103,7 +103,7 @@ final class FailoverPreflight {
         return highest;
     }
 
-    /** Why not even force helps: this node stands at no site of the MBR, or is active already. */
+    /** Returns the reason, if any, why this node cannot take over even with {@code --force}. */
     private Optional<String> neverHere(SiteState state) {
         boolean listed =
                 mbr.get().nodes(site).stream()
@@ -145,7 +145,7 @@ final class FailoverPreflight {
         };
     }
 
-    /** Past the barrier of a switchover: from there only force takes it back (T8f). */
+    /** Whether a switchover has passed its barrier, after which only a forced failover can undo it (T8f). */
     static boolean handsOver(SiteState state) {
         return state.role() == SiteRole.DRAINING
                 && !state.group().stretched()
@@ -155,7 +155,7 @@ final class FailoverPreflight {
                         .isPresent();
     }
 
-    /** What force costs beyond the other site's answer: T5f, T8f. */
+    /** Returns why this site's own role requires {@code --force}, if it does (transitions T5f and T8f). */
     private static Optional<String> onlyByForce(SiteState state) {
         return switch (state.role()) {
             case FENCED, RECONCILING ->

@@ -43,7 +43,7 @@ import java.util.function.Supplier;
  * until then.
  */
 public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
-    /** Of the pieces that have not arrived; each costs a call. */
+    /** Limits how many missing pieces are looked up and reported, because each costs a call. */
     private static final int MOST_TOLD = 20;
 
     private final EpochGuard guard;
@@ -99,7 +99,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
         return answer;
     }
 
-    /** {@inheritDoc} The reason names the candidate: two cannot get the same epoch. */
+    /** {@inheritDoc} The reason must be the calling candidate's id, so that two candidates cannot get the same epoch. */
     @Override
     public Epoch promise(Epoch epoch, String reason) throws IOException, StaleEpochException {
         if (!PeerIdentity.current().id().equals(reason)) {
@@ -146,7 +146,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
         return applied;
     }
 
-    /** A member that may hold something of its own joins only after that is archived and offered. */
+    /** A member that may have diverged can join only after its changes are archived and handed over. */
     private void requireReconciled(Epoch epoch) throws SubmitException.Unavailable {
         SiteStateMachineDriver bound = controller.get();
         boolean ready =

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the last status that each other node has reported, and when. Polls all in parallel, bounded by {@link #TIMEOUT}. Reports
- * are hints, never authoritative. Thread-safe.
+ * Tracks the last status that each other node has reported, and when. Polls all in parallel, bounded by {@link #POLL_TIMEOUT}.
+ * Reports are hints, never authoritative. Thread-safe.
  */
 public final class PeerMonitor implements SiteDependencies.PeerReports {
     /** A node that does not answer within this is not reachable. */
@@ -53,13 +53,13 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     private final Map<String, PeerStatus> seen = new ConcurrentHashMap<>();
 
     /**
-     * What was seen of a node.
+     * The last known status of a node.
      *
-     * @param description what it said last; empty when it never answered
-     * @param atMicros when it answered last, epoch microseconds; 0 for never
-     * @param aheadMicros how far its clock was ahead of this node's then; 0 when it does not say
-     * @param reachable whether it answered in the newest round
-     * @param problem why it did not
+     * @param description its last response; empty if it has never responded
+     * @param lastSeenMicros when it last responded; 0 for never
+     * @param clockOffsetMicros how far its clock was ahead of this node's at that time; 0 if unknown
+     * @param reachable whether it responded to the latest poll
+     * @param problem why it did not respond
      */
     public record PeerStatus(
             NodeAddress node,
@@ -87,7 +87,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         this.startMicros = nowMicros();
     }
 
-    /** A client to a node, for calls that do something. */
+    /** Returns a client for commands to a node, with a longer timeout than polls have. */
     public SiteRpcClient client(NodeAddress node) {
         return new SiteRpcClient(channel(node), CALL_TIMEOUT);
     }
@@ -96,7 +96,6 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         return channels.channel(node.site(), PeerIdentity.NODE, node.id());
     }
 
-    /** Asks every other node now, and remembers. */
     @Override
     public List<PeerStatus> round() {
         List<NodeAddress> others = mbr.get().others(self);
@@ -145,7 +144,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         }
     }
 
-    /** What a node says of itself counts only under its own name, and in an epoch that can be. */
+    /** Raises an alarm and rejects a response that has the wrong node id or an impossible epoch. */
     private void requireBelievable(NodeAddress node, NodeDescription said) throws RemoteException {
         Epoch own = epoch.get();
         Optional<Epoch> impossible =
@@ -172,7 +171,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 
-    /** What is known of every other node. */
+    /** Returns the last known status of every other node. */
     @Override
     public List<PeerStatus> all() {
         return mbr.get().others(self).stream()
@@ -183,7 +182,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
                 .toList();
     }
 
-    /** The version that each node runs which answered in the newest round, by its id. */
+    /** Returns the software version of each reachable node, by node id. */
     public Map<String, String> versions() {
         Map<String, String> versions = new HashMap<>();
         for (PeerStatus node : all()) {
@@ -194,23 +193,23 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         return versions;
     }
 
-    /** What is known of the other nodes of a site, its storage nodes too. */
+    /** Returns the status of a site's other nodes, including storage nodes. */
     public List<PeerStatus> at(Site which) {
         return all().stream().filter(s -> mbr.get().allNodes(which).contains(s.node())).toList();
     }
 
-    /** What is known of the other members of a site. */
+    /** Returns the status of a site's other nodes, excluding storage nodes. */
     @Override
     public List<PeerStatus> of(Site which) {
         return all().stream().filter(s -> mbr.get().nodes(which).contains(s.node())).toList();
     }
 
-    /** The site whose contact matters: the other one; for the witness the local one. */
+    /** Returns the other site; for the witness, the local site. */
     public static Site across(Site site) {
         return site == Site.WITNESS ? Site.LOCAL : site.peer();
     }
 
-    /** When the other site was heard last, epoch microseconds; empty for never. */
+    /** Returns when the other site last responded; empty for never. */
     @Override
     public Optional<Long> lastContactMicros() {
         return of(across(site)).stream()
@@ -219,8 +218,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
                 .max(Long::compare);
     }
 
-    /** Since when no node of a site answers; empty while one does. Of a site that was silent
-     * before this node started, that start is all that is known. */
+    /** Returns since when a site has been unreachable; empty while any of its nodes responds. Never before this node's start. */
     public Optional<Long> silentSince(Site where) {
         List<PeerStatus> nodes = of(where);
         return nodes.stream().anyMatch(PeerStatus::reachable)

@@ -59,7 +59,8 @@ final class PeerPoller implements Runnable {
                 }
                 operations.goOnAlone();
                 if (controller.epoch().compareTo(controller.state().promise()) > 0) {
-                    // A node has presented it: this one obeys it already.
+                    // Another node has presented this epoch, and the epoch guard has already
+                    // accepted it.
                     controller.post(
                             new SiteEvent.HigherEpochSeen(
                                     controller.state().config().self(), controller.epoch()));
@@ -88,23 +89,23 @@ final class PeerPoller implements Runnable {
             Thread.sleep(SiteStateMachineDriver.ROUND);
             return;
         }
-        // A round that fails ends the calm; several quick ones must then fit into the silence after
-        // which replication counts as lost.
+        // A failed poll ends the idle mode, and several fast polls must still fit in before
+        // replication counts as lost.
         long millis =
                 Math.clamp(
                         controller.state().config().degradeMillis() * 4 / 10,
                         SiteStateMachineDriver.ROUND.toMillis(),
                         CALM_MILLIS);
-        // Only the active site counts that silence.
+        // Only the active site applies that timeout.
         controller
                 .tempo()
                 .rest(
                         SiteStateMachineDriver.ROUND,
                         Duration.ofMillis(controller.mayCommand() ? millis : 2 * millis));
-        tick(); // before the next answers: the rest was no silence after them
+        tick(); // before the next poll, so that the sleep does not count as silence after its responses
     }
 
-    /** Whether there is nothing to wait for. With a witness there always is: the lease and the takeover count rounds. */
+    /** Whether the cluster is idle, so that polling may slow down. Never with a witness: lease and takeover depend on the polls. */
     private boolean isSettled(List<PeerMonitor.PeerStatus> peers) {
         ClusterState record = log.state();
         return !controller.state().config().profile().isP3()
@@ -154,7 +155,7 @@ final class PeerPoller implements Runnable {
                                         id, promise.compareTo(epoch) > 0 ? promise : epoch))
                         .orElse(epoch);
         SiteStateMachineConfig config = controller.state().config();
-        // Only beside a witness, which may be gone since, has a lineage more than one epoch.
+        // A lineage spans several epochs only if the cluster has, or once had, a witness.
         boolean shared = config.profile().isP3() || config.revision() > 1;
         controller.post(
                 new SiteEvent.PeerReport(

@@ -31,7 +31,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
     private static final String ORDER = "take-over.json";
     private static final Duration LOOK = Duration.ofSeconds(1);
 
-    /** Each try takes an epoch, and agents believe only so many. */
+    /** Each attempt consumes an epoch, and agents reject too large an epoch jump. */
     private static final int TRIES = 10;
 
     private final Path file;
@@ -46,14 +46,14 @@ public final class PostRecoveryFailover implements AutoCloseable {
         this.watch = watch;
     }
 
-    /** Leaves a record in a node's data folder, as if the node had closed its lineage. */
+    /** Saves a cluster state in a node's data folder, as if the node had closed its lineage. */
     public static void keep(Path data, LogTail tail) throws IOException {
         LogTailFile.write(
                 Files.createDirectories(data.resolve("site")).resolve("tail-" + tail.lineage()),
                 tail);
     }
 
-    /** The records there that have not been handed over to another site. */
+    /** Reads the saved log tails that have not been handed over to another site. */
     public static List<LogTail> kept(Path data) throws IOException {
         List<LogTail> tails = new ArrayList<>();
         Path folder = Files.createDirectories(data.resolve("site"));
@@ -65,7 +65,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
         return tails;
     }
 
-    /** Leaves the order there to take over above an epoch. */
+    /** Saves the order to take over with an epoch higher than {@code above}. */
     public static void order(Path data, Epoch above, String operator, String reason)
             throws IOException {
         DurableFile.write(
@@ -79,7 +79,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
                         .getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Carries an order out, on a thread of its own; does nothing where there is none. */
+    /** Executes the saved order, if there is one, on a separate thread. */
     public static PostRecoveryFailover begin(
             Path data, SiteStateMachineDriver controller, SiteDependencies.PeerReports watch)
             throws IOException {
@@ -119,7 +119,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("The order {} is carried out, and not removed: {}", file, e.toString());
+            LOG.warn("Could not delete the completed takeover order {}: {}", file, e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -130,7 +130,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
             LOG.warn("Recovered: active in epoch {}", controller.failover(wish).epoch());
         } catch (ApiException e) {
             LOG.error(
-                    "Try {} of {} to take over has failed; a new start tries again: {}",
+                    "Takeover attempt {} of {} failed; a restart allows more attempts: {}",
                     number,
                     TRIES,
                     e.getMessage());

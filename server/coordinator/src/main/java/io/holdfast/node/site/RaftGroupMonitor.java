@@ -28,12 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports this node's Raft group to the site state machine: its leader, its state, and whether it spans both sites and the witness
- * (P3). Polls every {@link #ROUND} and reports changes, so that even early Raft events are not missed. Changes in this node's own
- * leadership are reported immediately.
+ * Reports this node's Raft group to the site state machine: its leader, its state, and whether it spans both sites and the
+ * witness (P3). Polls every {@link #POLL_INTERVAL} and reports changes, so that even early Raft events are not missed. Changes
+ * in this node's own leadership are reported immediately.
  *
- * <p>While this node leads a stretched group, a second thread asks Raft for its majority every {@link
- * #LEASE_ROUND}, and tells what was answered, counted from the sending.
+ * <p>While this node leads a stretched group, a second thread confirms its majority every {@link #LEASE_INTERVAL}. The lease
+ * counts from when the request was sent.
  */
 public final class RaftGroupMonitor implements RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupMonitor.class);
@@ -58,9 +58,8 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
     private volatile boolean closed;
 
     /**
-     * @param known what the machine remembers
-     * @param machine takes events
-     * @param majorityAt notified when that was sent, on {@link System#nanoTime}, which a majority has answered
+     * @param eventSink receives events for the site state machine
+     * @param leaseListener receives the {@link System#nanoTime} at which a request was sent that a majority has confirmed
      */
     public RaftGroupMonitor(
             RaftHost raft,
@@ -97,7 +96,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
         }
     }
 
-    /** Whether voters stand at both sites and the witness: then no place has a majority alone. */
+    /** Whether there are voters at both sites and the witness, so that no site has a majority alone. */
     public static boolean isStretched(Mbr mbr, List<RaftMember> members) {
         Set<Site> places = EnumSet.noneOf(Site.class);
         members.stream()
@@ -108,7 +107,8 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
 
     private void round() {
         if (!isKnownAsStretched()) {
-            // A group that has just been stretched: the lease runs before the machine counts by it.
+            // If the group was just stretched, the lease must be valid before the state machine
+            // relies on it.
             confirm();
         }
         try {
@@ -142,7 +142,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
         if (raft.isLeader(now)) {
             SiteState machine = known.get();
             if (machine.config().profile().isP3() && !machine.group().leading()) {
-                term = 0; // it forgot, when it joined the lineage that this node leads
+                term = 0; // report again: the state machine reset its leader flag on joining this lineage
             }
             leads(raft.term(now));
         } else {
@@ -185,7 +185,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
         return new SiteEvent.AutoFailover(state.autoFailover(), state.autoFailoverRequires());
     }
 
-    /** Whether the lineage begins with this change; such a one is told by whoever opened it. */
+    /** Whether this change is the first of its lineage. Such a change is reported by the code that opened the lineage. */
     private static boolean openedBy(ClusterState state, StateCommand.EpochChange change) {
         return state.epochs().stream()
                 .map(EpochRecord::change)

@@ -44,12 +44,13 @@ public final class RaftMembershipManager {
         this.mbr = mbr;
     }
 
-    /** Brings every node that is ready into the lineage, in the layout of the active site. */
+    /** Adds every ready node to the Raft group, as a voter or listener according to the active site's layout. */
     public void adopt() {
         UUID lineage = log.lineage();
         Epoch epoch = log.state().epoch();
         keepStorageNodes(lineage, epoch);
-        // The other site has to hear that the witness leaves, so it does not wait for that one.
+        // The other site must learn that the witness is leaving, so its adoption does not wait for
+        // the witness.
         boolean leaves =
                 mbr.get().leaving().isPresent()
                         && !RaftGroupMonitor.isStretched(mbr.get(), raft.members(lineage));
@@ -69,7 +70,7 @@ public final class RaftMembershipManager {
         }
     }
 
-    /** Each listens, with a witness or without, for as long as the MBR lists it. */
+    /** Keeps each storage node in the group as a listener for as long as the MBR lists it. */
     private void keepStorageNodes(UUID lineage, Epoch epoch) {
         Predicate<RaftMember> stays = m -> m.voter() || mbr.get().node(m.nodeId()).isPresent();
         if (log.leads() && !raft.members(lineage).stream().allMatch(stays)) {
@@ -119,7 +120,8 @@ public final class RaftMembershipManager {
         if (!belongs) {
             watch.client(node).openLineage(new RaftGroupSpec(lineage, members), epoch, true);
         }
-        // In one step also for a lost storage: without it, the active site might have no majority.
+        // Replace a member that lost its storage in one step: removing it first could cost the
+        // active site its majority.
         raft.addMember(lineage, next);
         LOG.info("Node {} is adopted as {}", node.id(), next.voter() ? "voter" : "listener");
     }
@@ -138,8 +140,8 @@ public final class RaftMembershipManager {
     }
 
     /**
-     * In P3 every node votes, and all that are missing become voters in one step, so that no place has
-     * a majority on the way. Until then the lineage is the own site's, and P2 applies.
+     * With a witness (P3), adds all missing nodes as voters in one step, so that no site has a majority in between. Until then
+     * the group belongs to this site, and the two-site rules (P2) apply.
      */
     private void adoptStretched(UUID lineage, Epoch epoch) {
         List<RaftMember> now = raft.members(lineage);
@@ -199,7 +201,7 @@ public final class RaftMembershipManager {
         }
     }
 
-    /** A node had left the lineage for a fork, and is back: it goes on with the log that it closed. */
+    /** Reopens the lineage on a node that had left it for a fork. The node continues with the log that it closed. */
     private void reopen(
             NodeAddress node, NodeDescription description, RaftGroupSpec spec, Epoch epoch) {
         if (description.lineage().equals(Optional.of(spec.lineage()))) {
@@ -213,7 +215,7 @@ public final class RaftMembershipManager {
         }
     }
 
-    /** The active site leads, then the other one; the witness when nobody else can. */
+    /** Ranks the active site first, then the passive site, then the witness. */
     private int votes(NodeAddress node, Site of) {
         if (of == Site.WITNESS) {
             return 0;
@@ -221,7 +223,7 @@ public final class RaftMembershipManager {
         return of == site ? 1 + SiteSwitchSteps.priority(mbr.get().nodes(site), node.id()) : 1;
     }
 
-    /** How a node belongs to a lineage of P2, beside those who do now. */
+    /** Returns a node's vote and priority in a two-site (P2) group, given the current members. */
     public static RaftMember layout(
             Mbr mbr,
             Site site,

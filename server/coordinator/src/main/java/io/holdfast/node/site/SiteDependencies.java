@@ -24,9 +24,9 @@ public final class SiteDependencies {
 
     private SiteDependencies() {}
 
-    /** What the other nodes say: see {@link PeerMonitor}. */
+    /** The status of the other nodes; see {@link PeerMonitor}. */
     interface PeerReports {
-        /** Asks every other node now, and remembers. */
+        /** Polls every other node now, and stores the results. */
         List<PeerMonitor.PeerStatus> round();
 
         List<PeerMonitor.PeerStatus> all();
@@ -44,17 +44,14 @@ public final class SiteDependencies {
 
         void askPromise(String member, String candidate, Epoch epoch) throws RemoteException;
 
-        /** Whether the witness has lost these members, too. */
+        /** Whether the witness cannot reach these members either. */
         boolean askWitness(String witness, Set<String> lost, long term, long question)
                 throws RemoteException;
 
-        /** Gives the lead of the group that this node leads to a member of a site. */
+        /** Transfers this node's Raft leadership to a member of a site. */
         void prefer(UUID lineage, Site preferred) throws IOException;
 
-        /**
-         * Gives the lead to a site as soon as that can be done, and blocks until then, or until it is not
-         * wanted any more. Says once why it waits.
-         */
+        /** Retries {@link #transferLeadership} until it succeeds or is no longer wanted. Blocks; logs only the first failure. */
         default void preferWhile(BooleanSupplier wanted, Supplier<UUID> lineage, Site preferred) {
             for (int attempt = 1; wanted.getAsBoolean(); attempt++) {
                 try {
@@ -62,7 +59,7 @@ public final class SiteDependencies {
                     return;
                 } catch (IOException | RuntimeException e) {
                     if (attempt == 1) {
-                        LOG.info("The lead stays here for now: {}", e.getMessage());
+                        LOG.info("Could not transfer the leadership yet: {}", e.getMessage());
                     }
                 }
                 try {
@@ -74,18 +71,15 @@ public final class SiteDependencies {
             }
         }
 
-        /**
-         * Reads of each member, which has promised this epoch, the log that it takes part in a promotion
-         * with. What was read for the same epoch before is not read again.
-         */
+        /** Reads the logs of the members that have promised this epoch, for a promotion. Each is read once per epoch. */
         Logs readTails(Epoch epoch, Set<String> members) throws IOException;
 
         /**
-         * Logs that were read for a promotion.
+         * The logs read for a promotion.
          *
-         * @param members whose they are
-         * @param newest the newest epoch in the one that wins, committed or not; 0 without one
-         * @param text a line on each member that was asked, for operators
+         * @param members the members whose logs were read
+         * @param newestEpoch the newest epoch in the winning log, committed or not; 0 without a log
+         * @param summary the result for each member, for operators
          */
         record Logs(Set<String> members, Epoch newest, String text) {}
 
@@ -93,7 +87,7 @@ public final class SiteDependencies {
 
         void openLineage(UUID lineage, Epoch epoch, int quorum) throws IOException;
 
-        /** @param lastContactMicros when a site that is given up was heard last; 0 for none */
+        /** @param lastContactMicros when the lost site last responded; 0 if no site was lost */
         ClusterState seed(
                 UUID lineage,
                 Epoch epoch,
@@ -106,7 +100,7 @@ public final class SiteDependencies {
         void reconcile(Epoch epoch, List<PeerMonitor.PeerStatus> peers) throws IOException;
     }
 
-    /** What runs while this site is active. */
+    /** The services that run while this site is active. */
     public interface Services {
         void allow(Epoch epoch);
 

@@ -63,7 +63,7 @@ import org.slf4j.LoggerFactory;
  * <p>Longer than 700 lines because it is one table, of every effect and what performs it, whose order matters.
  */
 public final class SiteStateMachineDriver implements AutoCloseable {
-    /** How often the other nodes are asked, and time is told to the machine. */
+    /** How often the other nodes are polled and the state machine gets a clock tick. */
     static final Duration ROUND = Duration.ofMillis(300);
 
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
@@ -85,7 +85,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private final LinkedBlockingQueue<SiteEvent> queue = new LinkedBlockingQueue<>();
     private final Map<String, CompletableFuture<Optional<Epoch>>> asked = new ConcurrentHashMap<>();
 
-    /** One after the other: what the cluster state says last must be what the machine decided last. */
+    /** Single-threaded, so that replication states are committed in the order in which they were decided. */
     private final ExecutorService replications =
             Executors.newSingleThreadExecutor(
                     Thread.ofVirtual().name("site-replication").factory());
@@ -152,7 +152,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         threads.start("peer-watch", new PeerPoller(this, log, watch, services, operations));
     }
 
-    // ---------------------------------------------------------------- what it is now
+    // Current state
 
     public String role() {
         return state.role().name();
@@ -185,8 +185,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /**
-     * Whether this node may command agents and stores now. In P3 the lease is measured here, too: a
-     * process that stood still has told the machine nothing of the time that has passed.
+     * Whether this node may command agents and stores now. With a witness (P3) this also checks the lease against the clock,
+     * because the state machine of a paused process has not seen time pass.
      */
     public boolean mayCommand() {
         SiteState now = state;
@@ -213,7 +213,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return System.nanoTime() - majorityAt.get() < left;
     }
 
-    /** A majority has answered what was sent at this time, on {@link System#nanoTime}. */
+    /** Extends the lease, because a majority has confirmed a request sent at this {@link System#nanoTime}. */
     public void majorityAt(long sentNanos) {
         majorityAt.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);
     }
@@ -238,7 +238,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return RaftGroupSpec.idOf(cluster, epoch);
     }
 
-    /** The epoch at which a lineage was opened: {@code newest}, or in P3 one before it. */
+    /** Returns the epoch in which a lineage was opened: {@code newest} or, with a witness (P3), possibly an earlier one. */
     Epoch lineageEpoch(UUID lineage, Epoch newest) {
         for (long n = newest.n(); n > 0; n--) {
             for (Site owner : List.of(Site.LOCAL, Site.DR)) {
@@ -251,7 +251,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return newest;
     }
 
-    // ---------------------------------------------------------------- operators
+    // Operator commands
 
     public PreflightView preflight() {
         return operations.preflight();
@@ -269,7 +269,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return operations.move(operation);
     }
 
-    // ---------------------------------------------------------------- events in
+    // Events
 
     public void post(SiteEvent event) {
         queue.add(event);
@@ -282,9 +282,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /**
-     * A member of the own site asks for this member's promise. Blocks until the machine has answered.
+     * Handles a promise request from a member of this site. Blocks until the state machine has decided.
      *
-     * @return empty when it is given and durable, else the promise that stands
+     * @return empty if the promise is granted and durable, otherwise the existing promise
      */
     Optional<Epoch> promiseAsked(String candidate, Epoch epoch) throws IOException {
         CompletableFuture<Optional<Epoch>> answer =
@@ -298,16 +298,16 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /**
-     * A member that leads asks this witness. Blocks until the machine has answered.
+     * Handles a leader's query to this witness. Blocks until the state machine has decided.
      *
-     * @return whether these members are lost here, too
+     * @return whether the witness cannot reach these members either
      */
     boolean witnessAsked(String candidate, Set<String> lost, long term, long question)
             throws IOException {
         long number = questions.incrementAndGet();
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         witnessed.put(number, answer);
-        // The machine only hands term and question back; which call they belong to is ours.
+        // The state machine only echoes the id, so a local one can identify this call.
         post(new SiteEvent.WitnessAsked(candidate, lost, term, number));
         try {
             return decided(answer, 1, "no answer");
@@ -332,7 +332,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         }
     }
 
-    // ---------------------------------------------------------------- decisions out
+    // Effects
 
     private void decide() {
         while (!closed) {
@@ -342,7 +342,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             } catch (InterruptedException e) {
                 return;
             }
-            // Read before the new state is visible: a command that begins later is not this step's.
+            // Read before publishing the new state, so that a later command is not attributed to
+            // this step.
             RunningSiteSwitch command = operations.current();
             SiteState before = state;
             SiteStepResult decision;
@@ -390,7 +391,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                     new SiteRoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
             case SiteEffect.CloseAckGate(Epoch epoch) -> sender.gate(epoch);
             case SiteEffect.AskConfirmation _, SiteEffect.SendReport _ -> {
-                // Every round of the watch asks, and Describe answers.
+                // Nothing to do: the peer poller's Describe calls cover both.
             }
             case SiteEffect.AskPromises(Set<String> members, Epoch epoch) ->
                     aside("promises", () -> askPromises(members, epoch));
@@ -476,7 +477,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                                     },
                                     () -> true));
             case SiteEffect.AllowUnprotectedAcks() -> {
-                // The state itself says so: SiteState.mayAckUnprotected.
+                // Nothing to do: see SiteState.mayAckUnprotected.
             }
             case SiteEffect.CaptureBarrier() ->
                     background(
@@ -520,7 +521,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         void run() throws Exception;
     }
 
-    /** Runs work that waits for others; its failure is told to whoever waits for the attempt. */
+    /** Runs blocking work on another thread. Its failure fails the running failover or switchover. */
     private void aside(String what, Work work) {
         threads.start("site-" + what, work(what, OnFailure.FAIL_SWITCH, work, () -> true));
     }
@@ -535,18 +536,18 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         FAIL_SWITCH
     }
 
-    /** Work of the attempt at an epoch: once that was given up or taken back, nobody asks for it. */
+    /** Like {@link #runForSwitch}, but a failure is only logged once the attempt at this epoch is over. */
     private void attempt(String what, Epoch epoch, Work work) {
         threads.start(
                 "site-" + what, work(what, OnFailure.FAIL_SWITCH, work, () -> attempts(epoch)));
     }
 
     private interface Step {
-        /** @return false when its time is over */
+        /** Runs the step, and returns false if it timed out. */
         boolean done() throws Exception;
     }
 
-    /** Work of a switchover that nobody has promised yet: where it fails, this site goes on. */
+    /** Runs a switchover step that precedes any promise. If it fails, this site stays active. */
     private void beforeBarrier(String what, Epoch epoch, Step step, SiteEvent done) {
         attempt(
                 what,
@@ -637,7 +638,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         }
     }
 
-    /** Retries while the handover is wanted: every own member has promised, so no other will proceed. */
+    /** Retries while the handover is wanted: all members of this site have promised, so no other will proceed. */
     private void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
             throws InterruptedException {
         while (!closed && attempts(epoch)) {
@@ -653,7 +654,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         }
     }
 
-    /** One at a time: each tick asks anew, until the cluster state says who goes on. */
+    /** Rolls a switchover back, one attempt at a time. Each tick retries until the cluster state names the active site. */
     private void takeBack(Epoch epoch, Epoch parent, String coordinator) {
         if (!takingBack.compareAndSet(false, true)) {
             return;
@@ -673,7 +674,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     private static void throwUnlessLater(ApiException e) {
         switch (e.kind()) {
-            case UNKNOWN, UNAVAILABLE -> LOG.info("Asked again: {}", e.getMessage());
+            case UNKNOWN, UNAVAILABLE -> LOG.info("Retrying: {}", e.getMessage());
             case REFUSED, STALE_EPOCH, NOT_FOUND, USAGE, FAILED -> throw e;
         }
     }
@@ -704,7 +705,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         }
     }
 
-    /** Hands the lead to a site; stops when that is done, this node no longer leads, or another site is preferred. */
+    /** Retries until leadership is transferred, this node no longer leads, or another site is preferred. */
     private void prefer(Site site) {
         preferred = site;
         threads.start(
@@ -747,13 +748,13 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         }
         operations.close();
         threads.close();
-        // It may be saving the role, which must not outlast this.
+        // The thread may be writing the role file, which must finish before this returns.
         if (decider != null && !decider.equals(Thread.currentThread())) {
             Uninterruptibles.joinUninterruptibly(decider, CLOSE_PATIENCE);
         }
     }
 
-    /** What each other node reported last. */
+    /** Returns the last known status of every other node. */
     public List<PeerMonitor.PeerStatus> peers() {
         return watch.all();
     }

@@ -49,7 +49,7 @@ public final class SiteSwitchService {
     private static final Duration COMMAND_LIMIT = SwitchoverTimeouts.REST;
     private static final Duration LOOK = Duration.ofMillis(50);
 
-    /** Between a restart and going on alone: a node that was only slow has answered by then. */
+    /** The wait after a restart before continuing without the other site. A merely slow node has responded by then. */
     private static final Duration ALONE = Duration.ofSeconds(5);
 
     private final String self;
@@ -64,7 +64,7 @@ public final class SiteSwitchService {
     private @Nullable RunningSiteSwitch running;
     private @Nullable RunningSiteSwitch finished;
 
-    /** Of the thread that watches alone; {@link System#nanoTime}, 0 while it is not so. */
+    /** When the wait to continue alone began; 0 if not waiting. Confined to the peer poller's thread. */
     private long aloneSince;
 
     public SiteSwitchService(
@@ -88,12 +88,11 @@ public final class SiteSwitchService {
         this.controller = controller;
     }
 
-    /** The drain and the barrier of a switchover. */
     SwitchoverDrain planned() {
         return planned;
     }
 
-    // ---------------------------------------------------------------- pre-flight
+    // Pre-flight
 
     PreflightView preflight() {
         if (site == Site.WITNESS) {
@@ -102,7 +101,7 @@ public final class SiteSwitchService {
         return preflight.look(controller.get());
     }
 
-    // ---------------------------------------------------------------- failover
+    // Failover
 
     public FailoverView failover(Requests.Failover request) {
         if (site == Site.WITNESS) {
@@ -153,8 +152,9 @@ public final class SiteSwitchService {
     }
 
     /**
-     * Called periodically. After a restart, the other site normally confirms that this one is still active. If that site was given
-     * up, this one continues on that basis, by a failover into a new epoch; never while a node there responds. See ADR 0009.
+     * Called periodically. After a restart, the other site normally confirms that this one is still active. If that wait is
+     * waived ({@link SiteWaitWaiver}), fails over into a new epoch instead, but never while a node there responds. See ADR
+     * 0009.
      */
     void goOnAlone() {
         SiteState state = controller.get().state();
@@ -198,7 +198,7 @@ public final class SiteSwitchService {
                 null);
     }
 
-    /** @param takesBack whether a switchover that only waits for the other site ends because of it */
+    /** @param rollsBack whether this command aborts a switchover that is only waiting for the other site */
     private synchronized RunningSiteSwitch begin(
             @Nullable UUID wanted,
             String reason,
@@ -275,7 +275,7 @@ public final class SiteSwitchService {
         }
     }
 
-    // ---------------------------------------------------------------- asked meanwhile
+    // Progress
 
     /** The progress of one of the two newest commands; otherwise empty. Does not block. */
     Optional<MoveView> move(UUID operation) {
@@ -311,7 +311,7 @@ public final class SiteSwitchService {
         };
     }
 
-    // ---------------------------------------------------------------- told by the controller
+    // Callbacks from the driver
 
     void step(String name, String detail) {
         RunningSiteSwitch now = current();
@@ -326,7 +326,7 @@ public final class SiteSwitchService {
 
     void refused(@Nullable RunningSiteSwitch now, String reason) {
         if (now != null && !now.done.isDone()) {
-            // A switchover is refused while the other site lacks too much.
+            // A switchover is refused while replication lags too far behind.
             boolean lags =
                     controller.get().role().equals("ACTIVE")
                             && !log.state().awaitedPieces().isEmpty();
@@ -340,7 +340,7 @@ public final class SiteSwitchService {
         }
     }
 
-    /** After each step of the machine, with the command that was running when the step began. */
+    /** Called after each step of the state machine, with the command that was running when the step began. */
     void advanced(
             @Nullable RunningSiteSwitch now, SiteState before, SiteState after, SiteEvent event) {
         if (now == null || now.done.isDone() || before.role() == after.role()) {
@@ -374,7 +374,8 @@ public final class SiteSwitchService {
                         before.role() == SiteRole.PROMOTING
                                 || before.role() == SiteRole.AWAIT_CONFIRM
                                         && after.epoch().compareTo(now.from) > 0;
-                // A move that was given up ends with its abort: until then the record drains.
+                // An aborted switchover is completed by abortDrain, since the cluster state is
+                // draining until then.
                 if (taken) {
                     finish(now, after.epoch());
                 }
@@ -401,7 +402,7 @@ public final class SiteSwitchService {
                 + SwitchoverDrain.waitsFor(log.state());
     }
 
-    /** Whether the planned epoch is there: committed here, or seen active at the other site. */
+    /** Whether the switchover's epoch was committed here, or seen active at the other site. */
     private static boolean handedOver(SiteState before, SiteState after) {
         return after.role() != SiteRole.ACTIVE
                 && before.attempt().filter(a -> a.epoch().equals(after.promise())).isPresent();
@@ -418,7 +419,7 @@ public final class SiteSwitchService {
         now.done.complete(epoch);
     }
 
-    // ---------------------------------------------------------------- a promotion's write
+    // Promotion
 
     /** Seeds the new lineage from the longest tail and opens its epoch. */
     void promote(Epoch epoch, EpochChangeKind kind) throws IOException, InterruptedException {
@@ -436,7 +437,7 @@ public final class SiteSwitchService {
         step("rewrite map", site == Site.DR ? "addresses lead to DR" : "addresses lead to local");
     }
 
-    /** The change of epoch in the same lineage (P3); the machine hears of it when it is applied. */
+    /** Commits an epoch change within the same lineage (P3). The state machine is notified when it is applied. */
     void changeEpoch(
             Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator, UUID operation) {
         RunningSiteSwitch now = current();
@@ -470,7 +471,7 @@ public final class SiteSwitchService {
         step("epoch change", epoch + " committed in the same lineage");
     }
 
-    /** A reason for the record where no operator waits at this node. */
+    /** Returns the reason to record when no operator's command is waiting at this node. */
     private static String words(EpochChangeKind kind) {
         return switch (kind) {
             case FIRST -> "init";
@@ -480,7 +481,7 @@ public final class SiteSwitchService {
         };
     }
 
-    /** Of the site that is given up, for its loss ledger; 0 when it was not heard since the start. */
+    /** Returns when the lost site last responded, for the loss ledger; 0 if not since this node started. */
     private long lastContact() {
         return watch.lastContactMicros().orElse(0L);
     }
@@ -489,7 +490,7 @@ public final class SiteSwitchService {
         return UUID.nameUUIDFromBytes(what.getBytes(StandardCharsets.UTF_8));
     }
 
-    // ---------------------------------------------------------------- switchover
+    // Switchover
 
     private boolean standsBy(NodeDescription peer) {
         return peer.epoch()
@@ -561,7 +562,7 @@ public final class SiteSwitchService {
                 ApiViewFactory.suspended(lookup, target));
     }
 
-    /** The command is done when the other site serves. */
+    /** Waits until the target site is active, which completes the command. */
     private void awaitTarget(RunningSiteSwitch mine, Site target, Epoch opened) {
         long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
         while (System.nanoTime() < deadline) {
@@ -597,7 +598,7 @@ public final class SiteSwitchService {
                                 && d.epoch().equals(Optional.of(epoch)));
     }
 
-    /** Takes the move back, as long as this node leads; the command ends when that is done. */
+    /** Commits the switchover's abort, retrying while this node leads, and then fails the command. */
     void abortDrain(Epoch epoch) throws InterruptedException {
         RunningSiteSwitch now = current();
         StateCommand abort = new StateCommand.SwitchAbort("it did not drain or catch up in time");
@@ -614,7 +615,7 @@ public final class SiteSwitchService {
         }
     }
 
-    /** @return false when it is not known to be done */
+    /** @return false if the write is not known to have succeeded */
     private boolean submitted(StateCommand command, UUID operation) {
         try {
             log.submit(command, operation);
@@ -648,7 +649,7 @@ public final class SiteSwitchService {
                         operation("handover/" + epoch));
         while (!log.awaitProtected(written.index(), Duration.ofMillis(500))) {
             if (serves(epoch.site(), epoch)) {
-                break; // it applied the entry and went on before its acknowledgement was heard
+                break; // the other site applied the entry and took over before its acknowledgement arrived
             }
             if (!log.leads()) {
                 throw new IOException(
@@ -658,7 +659,7 @@ public final class SiteSwitchService {
         step("epoch change", epoch + " committed, and at site " + epoch.site().word());
     }
 
-    /** Ends the drained lineage in favour of this site; refused when the other one has it already. */
+    /** Ends the drained lineage with this site active. Refused if it was already handed over to the other site. */
     void takeBack(Epoch epoch, Epoch parent, String coordinator) {
         log.changeEpoch(
                 new StateCommand.EpochChange(

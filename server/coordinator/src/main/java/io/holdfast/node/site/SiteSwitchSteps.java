@@ -67,7 +67,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private static final Duration SEED_LIMIT = Duration.ofSeconds(30);
     private static final Duration RETRY = Duration.ofMillis(50);
 
-    /** Logs of closed lineages, handed over or not. */
+    /** Matches the log files of closed lineages, whether or not they were handed over. */
     private static final Pattern CLOSED = Pattern.compile("(tail|reconciled)-[0-9a-f-]{36}");
 
     private final String self;
@@ -81,7 +81,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private final Path roleFile;
     private final Path folder;
 
-    /** Read for one promotion, of {@link #tailsOf}. Guarded by itself, as what is next to it. */
+    /** The tails read for the promotion to {@link #tailsEpoch}. Also the lock for itself, that field and {@link #winningTail}. */
     private final Map<String, LogTail> tails = new TreeMap<>();
 
     private Optional<Epoch> tailsOf = Optional.empty();
@@ -89,9 +89,9 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private Optional<LogTail> newest = Optional.empty();
 
     /**
-     * @param admission whether this member's log may be read by a promotion
-     * @param roleFile in which lineage this member stands
-     * @param folder for what this class keeps: whom the promise was given to, divergent states
+     * @param eligibility decides whether a promotion may use this member's log
+     * @param roleFile names this member's current lineage
+     * @param folder stores the recipient of the promise, and diverged states
      */
     public SiteSwitchSteps(
             String self,
@@ -118,9 +118,9 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         this.folder = Files.createDirectories(folder);
     }
 
-    // ---------------------------------------------------------------- promises
+    // Promises
 
-    /** To whom the durable promise was given; empty text for nobody. */
+    /** Returns the candidate that holds this node's durable promise; an empty string if none. */
     @Override
     public String promisedTo() {
         try {
@@ -131,12 +131,12 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             String[] parts = Files.readString(file).strip().split(" ", 2);
             return parts.length == 2 && parts[0].equals(guard.max().toString()) ? parts[1] : "";
         } catch (IOException e) {
-            LOG.warn("Unreadable: to whom the promise was given; nobody gets it again", e);
+            LOG.warn("Cannot read which candidate holds the promise; it will not be granted again", e);
             return "?";
         }
     }
 
-    /** Durable when this returns: first to whom, then the promise itself. */
+    /** Durably writes the candidate first, then the promise. */
     @Override
     public void persistPromise(Epoch epoch, String candidate)
             throws IOException, StaleEpochException {
@@ -164,7 +164,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     public void prefer(UUID lineage, Site preferred) throws IOException {
         IOException failed = null;
         List<NodeAddress> nodes = new ArrayList<>(mbr.get().nodes(preferred));
-        // Who leads already is asked first: then nothing moves but the priority.
+        // Try the current leader first, since then only its priority changes.
         nodes.sort(Comparator.comparing(n -> !raft.leader(lineage).equals(Optional.of(n.id()))));
         for (NodeAddress node : nodes) {
             if (raft.members(lineage).stream()
@@ -189,9 +189,9 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 .orElseThrow(() -> new IllegalStateException("The MBR lists no node " + id));
     }
 
-    // ---------------------------------------------------------------- tails
+    // Log tails
 
-    /** A member does not acknowledge below its promise, so its log holds all that counts at any time. */
+    /** A member acknowledges nothing below its promise, so its log is complete whenever it is read. */
     @Override
     public Logs readTails(Epoch epoch, Set<String> members) throws IOException {
         Set<String> wanted = new TreeSet<>(members);
@@ -233,7 +233,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
     }
 
-    /** Each holds a whole record. */
+    /** Frees memory: each tail holds a whole cluster state. */
     private void forgetTails() {
         synchronized (tails) {
             tails.clear();
@@ -254,7 +254,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
 
     private record Done<T>(String of, Optional<T> result, Optional<IOException> failure) {}
 
-    /** Asks every member, all at once; each answers or fails for itself. */
+    /** Calls all members in parallel, and returns each one's result or failure. */
     private static <T> List<Done<T>> atOnce(Collection<String> members, Asked<T> question)
             throws IOException {
         List<Callable<Done<T>>> calls = new ArrayList<>();
@@ -286,7 +286,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         return raft.isOpen(lineage) ? raft.readTail(lineage) : LogTailFile.read(tailFile(lineage));
     }
 
-    /** {@link #newestTail}, for a promotion: one that may lack what was PROTECTED must not be read. */
+    /** Returns {@link #newestTail}, but refuses if this member's log may lack PROTECTED entries. */
     LogTail tailToPromoteFrom() throws IOException {
         if (!admission.admitted()) {
             throw new SubmitException.Unavailable(
@@ -299,8 +299,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /**
-     * This member's log of the lineage that it stands in; where it has not its seed yet, that of the
-     * newest that it has whole, open or archived (LogTailRank).
+     * Returns this member's log of its current lineage. If that is not seeded yet, returns its newest complete log, open or
+     * archived (see LogTailRank).
      */
     LogTail newestTail() throws IOException {
         Optional<SiteRoleFile> now = SiteRoleFile.read(roleFile);
@@ -328,7 +328,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                                 null));
     }
 
-    /** The tail that wins of those that were read for an epoch; empty when none was, or it is seeded. */
+    /** Returns the winning tail for an epoch; empty if none was read, or seeding is done. */
     private Optional<LogTail> tailToSeed(Epoch epoch) {
         synchronized (tails) {
             return tailsOf.equals(Optional.of(epoch)) ? newest : Optional.empty();
@@ -339,9 +339,9 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         return folder.resolve("tail-" + lineage);
     }
 
-    // ---------------------------------------------------------------- lineages
+    // Lineages
 
-    /** Closes every lineage but that of an epoch, archived, its tail kept readable. */
+    /** Closes and archives all lineages except one. Their tails stay readable. */
     @Override
     public synchronized void closeLineages(UUID but) throws IOException {
         for (UUID lineage : raft.lineages()) {
@@ -360,8 +360,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /**
-     * Keeps what the log still holds: a report needs the entries beyond a fork that is not known yet.
-     * Without them it names what differs all the same, so a failure must not keep a lineage open.
+     * Saves the log's entries for the divergence report, since the fork is not known yet. The report also works without them,
+     * so a failure must not keep the lineage open.
      */
     private void writeLog(LogTail tail) {
         try {
@@ -387,7 +387,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         return folder.resolve("log-" + lineage);
     }
 
-    /** Opens the lineage of an epoch on the members of the own site that answer. */
+    /** Opens an epoch's lineage on the reachable members of this site. */
     @Override
     public void openLineage(UUID lineage, Epoch epoch, int quorum) throws IOException {
         List<RaftMember> members = new ArrayList<>();
@@ -430,10 +430,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
     }
 
-    /**
-     * A lineage that this member had left is opened again (P3), with the log that it closed: what was
-     * archived of it is no tail any more.
-     */
+    /** Retires the archived tail of a lineage that this member is about to rejoin with its old log (P3). */
     void reopens(UUID lineage) throws IOException {
         if (raft.isOpen(lineage)) {
             return;
@@ -465,7 +462,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 priority);
     }
 
-    /** Plants the newest tail into the new lineage; one visible step with the change of epoch. */
+    /** Seeds the new lineage from the winning tail, atomically with the epoch change. */
     @Override
     public ClusterState seed(
             UUID lineage,
@@ -494,7 +491,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         return seeded;
     }
 
-    /** Plants a tail into a new lineage that is just electing its leader. */
+    /** Seeds a new lineage from a tail, retrying while the group elects its leader. */
     public static ClusterState seed(
             RaftHost raft,
             LogTail tail,
@@ -517,7 +514,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 }
                 throw new IOException("The new lineage refused its seed: " + e.getMessage(), e);
             } catch (IOException e) {
-                // Repeating is harmless: a seed that was planted is refused the second time.
+                // Retrying is safe: a second seed is refused.
                 if (System.nanoTime() > deadline) {
                     throw e;
                 }
@@ -532,7 +529,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         return now.isSeeded() && now.epoch().equals(epoch);
     }
 
-    /** Plants what init wrote as the first state of a cluster, in one visible step. */
+    /** Atomically seeds a new cluster's first state with the output of {@code init}. */
     public void plant(
             UUID lineage, Epoch epoch, Mbr record, List<Resource> resources, long nowMicros)
             throws IOException {
@@ -563,13 +560,12 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
     }
 
-    // ---------------------------------------------------------------- return
+    // Reconciliation
 
     /**
-     * Hands over to the leader of the active site what only this member had: the report of what had diverged, first as a notice;
-     * then the jobs completed here and not known to be protected; then the report again, as complete. Chunks are shipped by the
-     * storage, rows by the catalog replicator; the leader takes a job once both have arrived, and until then this throws. Repeating
-     * it is harmless, and the files of what was handed over stay.
+     * Hands this member's diverged changes to the active leader: a preliminary divergence report, then the jobs completed here
+     * but not known to be protected, then the final report. The leader accepts a job only after its chunks and catalog row have
+     * been replicated; until then this throws. Idempotent; the files of handed-over lineages are kept.
      */
     @Override
     public void reconcile(Epoch epoch, List<PeerMonitor.PeerStatus> peers) throws IOException {
@@ -579,8 +575,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
         left.sort(Comparator.comparing(t -> t.materialize().epoch()));
         for (LogTail tail : left) {
-            // A lineage of the own site was seeded from the newest tail of its members; a witness
-            // has acknowledged nothing.
+            // Nothing to hand over if this site is active (it was seeded from its newest tail) or
+            // is the witness.
             if (epoch.site() != site && site != Site.WITNESS) {
                 handOvers.handOver(epoch, tail, leaderOf(peers));
             }
@@ -591,7 +587,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
     }
 
-    /** What the log of a closed lineage held; nothing when it was closed by an older program. */
+    /** Reads a closed lineage's saved entries; empty if an older release closed it. */
     private List<LogTail.LogEntry> log(UUID lineage) {
         try {
             return Files.exists(logFile(lineage))
@@ -623,8 +619,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /**
-     * What this member knows when no open lineage has a record yet: the newest one that it has closed. So it is when
-     * a process died between leaving a lineage and seeding the next, also in a failover, which can then be repeated.
+     * Returns the newest closed lineage's state, if no open lineage is seeded. This happens after a crash between closing one
+     * lineage and seeding the next, and allows an interrupted failover to be repeated.
      */
     public Optional<ClusterState> closedState() {
         try {
@@ -637,7 +633,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         } catch (SubmitException.Unavailable e) {
             LOG.debug("No lineage was closed either: {}", e.getMessage());
         } catch (IOException e) {
-            LOG.warn("What a closed lineage had is unreadable", e);
+            LOG.warn("Cannot read the state of a closed lineage", e);
         }
         return Optional.empty();
     }

@@ -8,7 +8,10 @@ import java.util.Optional;
 
 /** A declaration that the other site need not be awaited: who made it, and why it still applies. */
 record SiteWaitWaiver(String who, String why) {
-    /** Declared lost, added and empty still, or lost to a failover and never level since: what was done here stands nowhere else. */
+    /**
+     * Returns a waiver if the other site was declared lost, is new and still empty, or has not been in sync since a failover.
+     * In each case only this site has the current data.
+     */
     static Optional<SiteWaitWaiver> of(ClusterState state, Site own) {
         String other = "site " + own.peer().word();
         if (state.isAbandoned(own.peer())) {

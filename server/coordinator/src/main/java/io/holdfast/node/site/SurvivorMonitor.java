@@ -53,7 +53,7 @@ public final class SurvivorMonitor implements AutoCloseable {
     private final Semaphore news = new Semaphore(0);
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
-    /** @param serves whether this node leads the active site */
+    /** @param isServing whether this node leads the active site */
     public SurvivorMonitor(
             Site site, ClusterStateStore log, NodeRpcClients peers, BooleanSupplier serves) {
         this.site = site;
@@ -84,7 +84,7 @@ public final class SurvivorMonitor implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // The monitor was closed.
         }
     }
 
@@ -92,7 +92,7 @@ public final class SurvivorMonitor implements AutoCloseable {
         StateQueries lookup = StateQueries.in(log.state());
         probe(lookup, probes.due(lookup, System.nanoTime()));
         Set<UUID> survivors = probes.survivors(lookup, System.nanoTime());
-        // A switchover waits for a cluster state that stands still.
+        // Do not write during a switchover, which waits for the cluster state to stop changing.
         if (!survivors.equals(lookup.state().survivors()) && lookup.state().draining().isEmpty()) {
             log.submit(lookup.assuming(survivors).suspensions(site));
             LOG.info("{} without a stand-in answer DR", Counts.of(survivors.size(), "client"));
@@ -113,7 +113,8 @@ public final class SurvivorMonitor implements AutoCloseable {
     private void probe(Client client, Epoch epoch) {
         try {
             boolean before = probes.hasAnswered(client);
-            // A handshake costs fifty connects. Each job checks the certificate again.
+            // Handshake only once, since it costs as much as fifty connects. Each job checks the
+            // certificate anyway.
             boolean answers =
                     limited(connections, () -> NodeRpcClients.listens(client.view().address()))
                             && (before
@@ -129,7 +130,7 @@ public final class SurvivorMonitor implements AutoCloseable {
                 news.release();
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // The monitor was closed.
         } finally {
             probing.remove(client.id());
         }
@@ -158,7 +159,7 @@ public final class SurvivorMonitor implements AutoCloseable {
                 : lookup;
     }
 
-    /** Probes the clients during a pre-flight, and counts those that answer among the ones that go on. */
+    /** Runs a pre-flight while probing the clients, and lists those that respond as still backed up after a failover. */
     public PreflightView preflight(Supplier<PreflightView> check) {
         StateQueries before = StateQueries.in(log.state());
         if (!standsBy(before) || before.possibleSurvivors().isEmpty()) {

@@ -17,14 +17,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * What DR has heard from the own agents of clients without a stand-in, and what follows: whom to probe, and who is a survivor. Times
- * are monotonic nanoseconds. Thread-safe, without I/O.
+ * Tracks DR's probes of clients without a stand-in, and decides which to probe next and which are survivors. Times are
+ * monotonic nanoseconds. Thread-safe, without I/O.
  */
 final class SurvivorProbes {
-    /** A survivor is suspended after this silence, which outlasts a reboot. */
+    /** A survivor is suspended after being unreachable for this long, which outlasts a reboot. */
     static final Duration GRACE = Duration.ofMinutes(2);
 
-    /** Between probes of a client that answers, and at most between those of a silent one. */
+    /** The probe interval for a reachable client, and the maximum for an unreachable one. */
     static final Duration INTERVAL = Duration.ofSeconds(30);
 
     private static final Duration SHORTEST_INTERVAL = Duration.ofSeconds(2);
@@ -32,7 +32,7 @@ final class SurvivorProbes {
     /** Limits a node to 200 probes a second, however large the fleet. */
     private static final Duration INTERVAL_PER_CLIENT = Duration.ofMillis(5);
 
-    /** @param since when the outcome last changed */
+    /** @param changedNanos when the outcome last changed */
     private record Result(Endpoint address, Epoch epoch, boolean answered, long since, long at) {}
 
     private final Map<UUID, Result> results = new HashMap<>();
@@ -72,7 +72,7 @@ final class SurvivorProbes {
                 .toList();
     }
 
-    /** @param epoch in which the probe began */
+    /** @param epoch the epoch in which the probe began */
     synchronized void record(Client client, Epoch epoch, boolean answered, long now) {
         long since =
                 last(client)

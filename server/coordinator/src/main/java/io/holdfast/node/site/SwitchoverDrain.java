@@ -52,8 +52,8 @@ public final class SwitchoverDrain {
     private final BiConsumer<String, String> step;
 
     /**
-     * @param current the operator's command, if one waits at this node
-     * @param step is told what is done, and how it went
+     * @param currentCommand the operator's command, if one is waiting at this node
+     * @param stepListener receives the name and result of each step
      */
     SwitchoverDrain(
             String self,
@@ -69,9 +69,9 @@ public final class SwitchoverDrain {
     }
 
     /**
-     * No job runs any more, and none is opened: those that took too long were checkpointed.
+     * Blocks new jobs and waits for the open ones, checkpointing those that take too long.
      *
-     * @return false when one of them did not stop
+     * @return false if a job did not stop, or the switchover was rolled back
      */
     boolean drain(Epoch next) throws InterruptedException {
         RunningSiteSwitch now = current.get();
@@ -82,7 +82,8 @@ public final class SwitchoverDrain {
                         now == null ? "" : now.reason,
                         now == null ? "node " + self : now.operator,
                         limits.whole().toMillis()),
-                // A move that was taken back consumes no epoch: the next one to it is another.
+                // Not derived from the epoch, because a later switchover reuses the epoch of one
+                // that was rolled back.
                 UUID.randomUUID());
         long began = System.nanoTime();
         Stops stops = new Stops();
@@ -116,7 +117,7 @@ public final class SwitchoverDrain {
         }
     }
 
-    /** Whether the cluster state waits for this move: else a job may begin at any time. */
+    /** Whether the cluster state is still draining for this switchover. Otherwise a job may start at any time. */
     private boolean stands(Epoch next) {
         return log.state().draining().filter(d -> d.target() == next.site()).isPresent();
     }
@@ -140,7 +141,7 @@ public final class SwitchoverDrain {
         step.accept("checkpoint", count + (count == 1 ? " backup" : " backups") + " will continue");
     }
 
-    /** Which of the jobs that were asked another will go on with: some end by themselves. */
+    /** Records and counts the backups that were checkpointed. Others may have ended by themselves. */
     private int note(@Nullable RunningSiteSwitch now, Stops stops) {
         List<UUID> stopped =
                 stops.asked.stream()
@@ -157,7 +158,7 @@ public final class SwitchoverDrain {
         return stopped.size();
     }
 
-    /** The agents that are asked to stop their jobs, all at once, each until it has answered. */
+    /** Sends stop requests to agents in parallel, repeating each until the agent responds. */
     private final class Stops {
         final Set<UUID> asked = new TreeSet<>();
         private final Set<UUID> waiting = ConcurrentHashMap.newKeySet();
@@ -185,7 +186,7 @@ public final class SwitchoverDrain {
             }
         }
 
-        /** Why the move ends: each job, its client, its agent, and what that has answered. */
+        /** Explains the abort, naming each open job, its client, its agent and the agent's response. */
         String why(List<JobRecord> open) {
             StateQueries lookup = StateQueries.in(log.state());
             return open.stream()
@@ -208,10 +209,7 @@ public final class SwitchoverDrain {
         }
     }
 
-    /**
-     * Whether a switchover that the cluster state still waits for was left behind: who had prepared it would have ended it by now.
-     * Until it is taken back no job is opened.
-     */
+    /** Whether a pending switchover has outlived its timeout, so that no node drives it. It blocks new jobs until rolled back. */
     public static boolean isLeftBehind(PendingSwitchover drain, Instant now) {
         Instant since = Instant.EPOCH.plus(drain.sinceMicros(), ChronoUnit.MICROS);
         Duration limit =
@@ -221,7 +219,7 @@ public final class SwitchoverDrain {
         return now.isAfter(since.plus(limit));
     }
 
-    /** What a switchover waits for, if for any piece, and what ends that: sentences to follow another one. */
+    /** Returns a message suffix with the unreplicated backups that block a switchover, and advice; empty if there are none. */
     static String waitsFor(ClusterState state) {
         List<JobRecord> awaited = state.awaitedPieces();
         if (!awaited.isEmpty()) {
@@ -233,7 +231,7 @@ public final class SwitchoverDrain {
                         + lacking(state.unprotectedPieces());
     }
 
-    /** Whose backups these are, and how much they say that they have stored; the largest first. */
+    /** Lists the number and stored size of the backups per client, largest first. */
     private static String lacking(List<JobRecord> jobs) {
         Map<String, LongSummaryStatistics> byClient = new TreeMap<>();
         for (JobRecord job : jobs) {
@@ -272,7 +270,7 @@ public final class SwitchoverDrain {
         return false;
     }
 
-    /** Asks no longer than this: a catalog that stands still answers later than the barrier waits. */
+    /** Applies its own timeout, because a call to a stalled catalog could outlast the barrier. */
     private boolean isLevel(Duration limit) throws InterruptedException {
         CompletableFuture<Boolean> level = new CompletableFuture<>();
         Thread.ofVirtual()

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class TopologyManager {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyManager.class);
 
-    /** Below the patience of whoever asks over REST. */
+    /** Shorter than the REST caller's timeout. */
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final RaftHost raft;
@@ -57,7 +57,7 @@ public final class TopologyManager {
         this.machine = machine;
     }
 
-    /** As {@link SiteApi#changeSite}, for the operator who calls. */
+    /** Implements {@link SiteApi#changeSite}, and returns the new MBR as JSON. */
     public String change(SiteApi.SiteChange request) {
         Site site = Site.ofWord(request.site());
         String operator = Caller.current().map(Caller::id).orElse("operator");
@@ -97,9 +97,9 @@ public final class TopologyManager {
     }
 
     /**
-     * Lists a site, and returns when its nodes may get keys. Harmless when repeated before one of them has joined.
+     * Adds a site to the MBR, and returns when its nodes may get keys. Idempotent until one of them has joined.
      *
-     * @throws ApiException UNKNOWN when it is listed, and a node has not heard of it yet
+     * @throws ApiException UNKNOWN if the site was added, but not all nodes know of it yet
      */
     private Mbr add(Site site, List<String> hosts, String operator) {
         Mbr now = mbr();
@@ -126,7 +126,7 @@ public final class TopologyManager {
         return mbr();
     }
 
-    /** The node is not waited for: it is given the new MBR before it starts. Idempotent. */
+    /** Does not wait for the moved node, which is given the new MBR before it starts. Idempotent. */
     private Mbr move(String id, String host, String operator) {
         Mbr now = mbr();
         if (now.node(id).filter(node -> node.host().equals(host)).isPresent()) {
@@ -151,7 +151,7 @@ public final class TopologyManager {
         return mbr();
     }
 
-    /** Harmless when repeated before the node has joined. */
+    /** Idempotent until the node has joined. */
     private Mbr addStorageNode(Site site, String id, List<String> hosts, String operator) {
         Mbr now = mbr();
         if (site == Site.WITNESS || !now.has(site) || hosts.size() != 1) {
@@ -259,13 +259,13 @@ public final class TopologyManager {
     /**
      * Removes a site, and returns when no node lists it any more. Idempotent.
      *
-     * @throws ApiException UNKNOWN when it leaves, and is not gone yet
+     * @throws ApiException UNKNOWN if the removal has begun but is not complete
      */
     private Mbr remove(Site site, String operator) {
         Mbr now = mbr();
         if (!now.has(site)) {
             if (now.revision() > 1) {
-                return now; // whoever was interrupted still has to revoke its nodes
+                return now; // succeed, because an interrupted command still has to revoke the site's nodes
             }
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
@@ -351,7 +351,7 @@ public final class TopologyManager {
         }
     }
 
-    /** S4, once every node knows that a site leaves. To be called by the thread that adopts members. */
+    /** Completes a site's removal (step S4) once every node knows of it. Call from the thread that adopts members. */
     public void finishRemoval() {
         Mbr now = mbr();
         Optional<Site> leaving = now.leaving();
@@ -369,7 +369,7 @@ public final class TopologyManager {
         }
     }
 
-    /** Without a witness the active site has the majority: the other one listens, until it is adopted anew. */
+    /** Without a witness the active site needs the majority, so the other site's nodes become listeners until adopted again. */
     private static List<RaftMember> staying(Mbr next, List<RaftMember> members) {
         return members.stream()
                 .filter(m -> next.node(m.nodeId()).isPresent())

@@ -17,7 +17,7 @@ public final class BackupFactsReader {
 
     public static BackupFacts of(ClusterState state, CatalogRecord row) {
         Map<String, String> fields = new TreeMap<>(row.optional());
-        // A rebuilt row has whatever fields an agent wrote into the header.
+        // Do not trust these fields: a rebuilt row has whatever an agent wrote into the header.
         fields.remove(BackupMark.FIELD);
         fields.remove(BackupFacts.UNCONFIRMED);
         BackupMarks.of(state, row.client())

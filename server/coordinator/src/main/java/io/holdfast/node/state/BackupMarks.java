@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * one. They are kept in an {@code OWNER_NOTE}, because a node of 0.2 stops at a resource type that it does not know. Pure.
  *
  * @param entries oldest first
- * @param version of the resource that they were read from
+ * @param version the stored resource's version
  */
 public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, long version) {
     private static final String NAME = "marks ";
@@ -29,7 +29,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     /** Bounds what a compromised agent can add to the cluster state. */
     private static final int MAX_SUSPECTS = 20;
 
-    /** @param reason why it is suspect; empty for an operator's mark, whose reason is in the audit log */
+    /** @param reason why the backup is suspect; empty for an operator's mark, whose reason is in the audit log */
     public record MarkedBackup(UUID piece, long timeMicros, BackupMark mark, String reason) {
         private static MarkedBackup parse(Map.Entry<String, String> field) {
             String[] words = field.getValue().split(" ", 3);
@@ -58,7 +58,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                 .orElseGet(() -> new BackupMarks(client, List.of(), StateCommand.NEW));
     }
 
-    /** Of each client that has any. */
+    /** Returns the marks of each client that has any. */
     public static Stream<BackupMarks> all(ClusterState state) {
         return state.resources(Resource.Type.OWNER_NOTE, NAME).stream().map(BackupMarks::parse);
     }
@@ -70,7 +70,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                 note.version());
     }
 
-    /** Writes these marks, unless others were written since they were read. */
+    /** Returns the command that stores these marks. It is refused if they have changed since they were read. */
     public StateCommand toCommand() {
         String name = NAME + client;
         Map<String, String> info =
@@ -91,12 +91,12 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                 version);
     }
 
-    /** The mark on this very backup. */
+    /** Returns the mark set directly on a backup, ignoring inherited ones. */
     public Optional<MarkedBackup> on(UUID piece) {
         return entries.stream().filter(entry -> entry.piece().equals(piece)).findFirst();
     }
 
-    /** Suspect or bad, by its own or an earlier mark; good only by its own. */
+    /** Returns a backup's effective mark. Suspect and bad are inherited from earlier backups; good is not. */
     public Optional<BackupMark> markOf(CatalogRecord backup) {
         return inEffectAt(backup.backupTimeMicros())
                 .filter(entry ->
@@ -115,7 +115,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                 .findFirst();
     }
 
-    /** What waits for an operator, oldest first: each suspect backup, and a bad one that no other mark follows. */
+    /** Returns the marks that need an operator's attention, oldest first: all suspect ones, and the last mark if it is bad. */
     public List<MarkedBackup> open() {
         return entries.stream()
                 .filter(entry ->
@@ -125,7 +125,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                 .toList();
     }
 
-    /** Unchanged where the backup has been judged, or counts as bad. */
+    /** Adds a suspect mark, unless the backup already has a mark or counts as bad. */
     public BackupMarks withSuspect(UUID piece, long timeMicros, String reason) {
         if (on(piece).isPresent()
                 || inEffectAt(timeMicros)
@@ -135,14 +135,15 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
         }
         List<MarkedBackup> next = new ArrayList<>(entries);
         if (open().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)) {
-            // The newest keeps a mark of its own, so judging the others cannot clear it.
+            // Drop the previous mark instead: the newest backup needs its own, so that clearing
+            // others cannot clear it.
             inEffectAt(timeMicros).ifPresent(next::remove);
         }
         next.add(new MarkedBackup(piece, timeMicros, BackupMark.SUSPECT, reason));
         return new BackupMarks(client, next, version);
     }
 
-    /** A bad mark also settles the suspect backups that follow it; a good one does not. */
+    /** Adds an operator's mark. A bad mark also resolves the suspect marks that follow it; a good one does not. */
     public BackupMarks withJudgement(UUID piece, long timeMicros, boolean good) {
         List<MarkedBackup> next = new ArrayList<>(entries);
         on(piece).ifPresent(next::remove);

@@ -19,21 +19,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The responses of a site's catalog servers to one query, and which of them did not answer. Whoever asks decides
- * whether a part is enough ({@link #answered}) or not ({@link #whole}).
+ * The responses of a site's catalog servers to one query. The caller decides whether a partial result is enough ({@link
+ * #requireAny}) or not ({@link #requireAll}).
  *
- * @param found what those that answered have found, in the order of the servers
- * @param silent why each of the others did not answer
- * @param asked how many servers were asked
+ * @param found the results of the servers that responded, in server order
+ * @param failures the error of each server that did not respond
+ * @param serverCount how many servers were queried
  */
 public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> silent, int asked) {
-    /** A question to one catalog server. */
+    /** A query to the catalog server at an address. */
     @FunctionalInterface
     public interface Query<T> {
         List<T> ask(Endpoint server) throws RemoteException;
     }
 
-    /** Asks each server in turn, also after one has failed. Blocks. */
+    /** Queries each server in turn, continuing after failures. Blocks. */
     public static <T> CatalogResponses<T> ask(List<Endpoint> servers, Query<T> question) {
         List<T> found = new ArrayList<>();
         Map<Endpoint, RemoteException> silent = new LinkedHashMap<>();
@@ -53,11 +53,11 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
     }
 
     /**
-     * The same in parts, each with all pieces of some clients: ten thousand clients have more than a heap holds. A catalog that is
-     * silent once is not asked again. Where there is more than one part, the pieces of clients that are gone are in none.
+     * Lists all pieces in batches of whole clients, because those of ten thousand clients do not fit in the heap. A catalog
+     * that fails once is skipped from then on. With more than one batch, the pieces of deleted clients are omitted.
      *
-     * @param most the pieces with which a part is full
-     * @throws ApiException from the iterator, when no catalog answers
+     * @param batchSize a batch ends once it has at least this many pieces
+     * @throws ApiException from the iterator, if no catalog responds
      */
     public static Iterator<List<CatalogPiece>> piecesInParts(
             NodeRpcClients peers, StateQueries record, int most) {
@@ -96,19 +96,19 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
         };
     }
 
-    /** One piece, also with a tombstone, from each catalog of the active site that has it. */
+    /** Looks up one piece in all catalogs of the active site, even if it has a tombstone. */
     public static CatalogResponses<CatalogPiece> piece(
             NodeRpcClients peers, StateQueries record, UUID piece) {
         return ask(active(record), server -> peers.catalog(server).get(piece).stream().toList());
     }
 
-    /** A question to the client of one catalog server. */
+    /** A query through the RPC client of one catalog server. */
     @FunctionalInterface
     public interface Call<T> {
         List<T> ask(CatalogClient catalog) throws RemoteException;
     }
 
-    /** Asks the catalogs of the passive site; nobody where there is none, or it was declared lost. */
+    /** Queries the passive site's catalogs; none if there is no such site, or it was declared lost. */
     public static <T> CatalogResponses<T> passive(
             NodeRpcClients peers, StateQueries record, Call<T> call) {
         Site passive = record.state().epoch().site().peer();
@@ -130,7 +130,11 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
         return NodeRpcClients.catalogsAt(record, record.state().epoch().site());
     }
 
-    /** All that there is. @throws ApiException naming every silent server, when there is one */
+    /**
+     * Returns the results if every server responded.
+     *
+     * @throws ApiException otherwise, naming each server that failed
+     */
     public List<T> whole() {
         if (silent.isEmpty()) {
             return found;
@@ -151,7 +155,11 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
                 "Try again; see: holdfast status");
     }
 
-    /** What those that answered have. @throws ApiException when none did */
+    /**
+     * Returns the results of the servers that responded.
+     *
+     * @throws ApiException if none did
+     */
     public List<T> answered() {
         return silent.size() < asked ? found : whole();
     }

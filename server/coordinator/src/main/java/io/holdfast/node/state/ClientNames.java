@@ -7,7 +7,7 @@ import java.util.List;
 
 /** The names of a client that may have been renamed. Backups belong to a client by its id, and record the name that it had then. Pure. */
 public final class ClientNames {
-    /** The free field of a client with its earlier names, one per line, oldest first. */
+    /** The optional field that lists a client's earlier names, one per line, oldest first. */
     public static final String FORMER = "formerNames";
 
     private ClientNames() {}
@@ -16,7 +16,7 @@ public final class ClientNames {
         return client.optional().getOrDefault(FORMER, "").lines().toList();
     }
 
-    /** What a backup's client is called now; if it is gone, what it was called then. */
+    /** Returns the current name of a backup's client, or its name at backup time if the client was deleted. */
     public static String of(ClusterState state, CatalogRecord backup) {
         return state.resource(backup.client())
                 .filter(found -> found.resource().type() == Resource.Type.CLIENT)

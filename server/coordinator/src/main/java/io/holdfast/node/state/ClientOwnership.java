@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 
 /** Looks up the owners of a client, and the jobs that they have requested. Pure. */
 public final class ClientOwnership {
-    /** Each is worked out once, for as long as a record has that very resource, or list of them. */
+    /** Keys of values that are cached until the underlying resource or resource list changes. */
     private static final DerivedValueCache.Key<OwnerResource> READ = new DerivedValueCache.Key<>();
 
     private static final DerivedValueCache.Key<Boolean> ABLE = new DerivedValueCache.Key<>();
@@ -88,7 +88,7 @@ public final class ClientOwnership {
                 .toList();
     }
 
-    /** The cluster state for the current caller: a data owner's lists that person's clients alone. */
+    /** Returns queries for the current caller. For a data owner, they list only that person's clients. */
     public static StateQueries seen(ClusterState state) {
         StateQueries all = StateQueries.in(state);
         return Caller.current()
@@ -106,14 +106,14 @@ public final class ClientOwnership {
                 .map(VersionedResource::resource);
     }
 
-    /** Those of an owner's people who are users of the portal. */
+    /** Returns an owner's people who have a portal account. */
     public static List<String> people(ClusterState state, OwnerResource owner) {
         return owner.people().stream()
                 .filter(person -> account(state, person).isPresent())
                 .toList();
     }
 
-    /** The owner that a client names; empty when nobody has made one of that name. */
+    /** Returns a client's owner; empty if no owner of that name exists. */
     public static Optional<OwnerResource> of(ClusterState state, Resource client) {
         return resourceOf(state, client).map(ClientOwnership::read);
     }
@@ -130,8 +130,8 @@ public final class ClientOwnership {
     }
 
     /**
-     * The id of the job that an owner's operation starts. Its last 32 bits follow from the rest and from the client, so every node
-     * can tell such a job, and no owner can take the id of another one.
+     * Derives the job id for an owner's operation. The last 32 bits are a hash of the rest and of the client, so every node can
+     * recognize such a job, and an owner cannot take another job's id.
      */
     public static UUID jobId(UUID operation, UUID client) {
         long high = operation.getMostSignificantBits();
@@ -143,24 +143,24 @@ public final class ClientOwnership {
         return new UUID(high, low | Integer.toUnsignedLong(mark));
     }
 
-    /** Whether an owner has asked for a job, or for the one that it goes on with. */
+    /** Whether a data owner requested this job, or the job that it continues. */
     public static boolean haveAsked(JobRecord job) {
         return haveAsked(job.continues().orElse(job.id()), job.client());
     }
 
-    /** The same of a job that is yet to be opened for a client. */
+    /** Whether a job id was derived by {@link #jobId}; works before the job is opened. */
     public static boolean haveAsked(UUID job, UUID client) {
         return job.equals(jobId(job, client));
     }
 
-    /** Whose data a job is about: of a restore, the client whose backup it reads. Each client has a folder of its id at a device. */
+    /** Returns the client whose data a job handles: for a restore, the client whose backup it reads. */
     public static UUID sourceOf(JobRecord job) {
         return job.isRestore()
                 ? sourceOf(job.job().pairs().getFirst().input()).orElse(job.client())
                 : job.client();
     }
 
-    /** The same of the input of a restore. */
+    /** Returns the client whose backup a restore's input reads. Its id is the last segment of the storage path. */
     public static Optional<UUID> sourceOf(Identifier input) {
         return StateQueries.uuid(input.location().substring(input.location().lastIndexOf('/') + 1));
     }

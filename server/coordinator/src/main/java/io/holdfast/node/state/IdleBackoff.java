@@ -9,12 +9,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /**
- * Slows the polling loops of a node while it is idle. A node is <em>calm</em> after a period without activity; its loops then sleep
- * longer, and all wake on the next activity. Anything that could create work counts: a log entry, a leader change, a request, and,
- * continuously, any abnormal cluster condition. Thread-safe.
+ * Slows the polling loops of a node while it is idle. After a period without activity its loops sleep longer, and all wake on
+ * the next activity. Anything that could create work counts: a log entry, a leader change, a request, and, continuously, any
+ * abnormal cluster condition. Thread-safe.
  */
 public final class IdleBackoff implements RaftHostEventListener {
-    /** How long after it was stirred last a node becomes calm. */
+    /** A node counts as idle after this long without activity. */
     public static final Duration SETTLES = Duration.ofSeconds(30);
 
     private final LongSupplier nanos;
@@ -23,14 +23,14 @@ public final class IdleBackoff implements RaftHostEventListener {
     private final Condition stirred = lock.newCondition();
     private volatile long stirredAt;
 
-    /** Just stirred, by a monotonic clock of nanoseconds. */
+    /** Starts in the busy state. The clock must be monotonic. */
     public IdleBackoff(LongSupplier nanos, Timing timing) {
         this.maxPauseNanos = timing.of(Timing.Wait.MAX_LOOP_PAUSE).toNanos();
         this.nanos = nanos;
         this.stirredAt = nanos.getAsLong();
     }
 
-    /** Ends every long rest. Does not block. */
+    /** Ends the idle state and wakes all loops that sleep in it. Does not block. */
     public void stir() {
         lock.lock();
         try {
@@ -41,17 +41,11 @@ public final class IdleBackoff implements RaftHostEventListener {
         }
     }
 
-    /** Whether nothing has stirred this node for {@link #SETTLES}. */
     public boolean isCalm() {
         return nanos.getAsLong() - stirredAt >= SETTLES.toNanos();
     }
 
-    /**
-     * Pauses a loop between two rounds.
-     *
-     * @param busy the pause while the node is not calm
-     * @param calm the pause while it is; ends early when the node is stirred
-     */
+    /** Pauses a loop between two rounds. An idle pause ends early on the next activity. */
     public void rest(Duration busy, Duration calm) throws InterruptedException {
         if (!isCalm()) {
             Thread.sleep(Duration.ofNanos(Math.min(busy.toNanos(), maxPauseNanos)));

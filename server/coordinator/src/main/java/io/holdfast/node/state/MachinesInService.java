@@ -33,11 +33,10 @@ import java.util.stream.Stream;
  *
  * @param changes oldest first
  * @param replicated the sources that their application replicates, so that the active site's machine always has their data
- * @param version of the resource that this was read from
+ * @param version the stored resource's version
  */
 public record MachinesInService(
         UUID client, List<MachinesInService.Change> changes, Set<String> replicated, long version) {
-    /** Begins the name of the note. */
     public static final String NAME = "machines ";
 
     private static final String REPLICATED = "replicated";
@@ -83,7 +82,7 @@ public record MachinesInService(
         return client.drAddress().isPresent() ? active : Site.LOCAL;
     }
 
-    /** Writes these changes, unless others were written since they were read. */
+    /** Returns the command that stores this value. It is refused if the stored one has changed since it was read. */
     public StateCommand toCommand() {
         String name = NAME + client;
         Map<String, String> info =
@@ -139,13 +138,13 @@ public record MachinesInService(
                 : List.of();
     }
 
-    /** Whether a machine is confirmed for a source without evidence. */
+    /** Whether the application replicates a source, so that a machine is confirmed for it without evidence. */
     public boolean isReplicated(String source) {
         return replicated.stream().anyMatch(above -> isIn(source, above));
     }
 
     /**
-     * Puts a machine into service. Later changes of these sources are dropped: only a wrong clock can have dated them.
+     * Puts a machine into service. Drops later changes of these sources, which can only come from a wrong clock.
      *
      * @param knownMicros gives {@link Change#knownMicros} for a source
      */
@@ -173,7 +172,7 @@ public record MachinesInService(
         return new MachinesInService(client, changes, next, version);
     }
 
-    /** Whether a source is another one, or below it. WAL counts as its server. */
+    /** Whether a source equals {@code parent} or is below it. A WAL source counts as its database server. */
     public static boolean isIn(String source, String above) {
         return ClientResource.isIn(serverOf(source), serverOf(above));
     }

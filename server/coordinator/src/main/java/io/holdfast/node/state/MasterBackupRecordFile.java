@@ -59,19 +59,18 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     }
 
     /**
-     * Reads a copy.
+     * Reads and verifies an MBR file.
      *
-     * @param identity folder with the cluster's key pair, {@code cluster-key.pem} and {@code
-     *     cluster-pub.pem}
-     * @param cluster whom this node's certificate belongs to
-     * @throws IOException when it is missing, damaged, or not signed by this cluster
+     * @param identityDir folder with the cluster's key pair, {@code cluster-key.pem} and {@code cluster-pub.pem}
+     * @param cluster the cluster named in this node's certificate
+     * @throws IOException if the file is missing, damaged, or not signed by this cluster
      */
     public static MasterBackupRecordFile open(Path file, Path identity, UUID cluster)
             throws IOException {
         return open(file, identity, cluster, RETRY);
     }
 
-    /** As above, with the pause between attempts to write. */
+    /** Like {@link #open(Path, Path, UUID)}, with a custom delay between write attempts. */
     public static MasterBackupRecordFile open(
             Path file, Path identity, UUID cluster, Duration retry) throws IOException {
         if (!Files.isRegularFile(file)) {
@@ -119,7 +118,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
         }
     }
 
-    /** The file keeps its keys; where the node's folder has a sealed issuer, they are made of that one. */
+    /** Keeps the file's recovery keys, unless the node's folder has a different sealed issuer to derive them from. */
     private synchronized void carryKeys(Optional<MbrRecoveryKeys> had) {
         keys = had;
         Path home = identity.resolveSibling("");
@@ -129,11 +128,11 @@ public final class MasterBackupRecordFile implements AutoCloseable {
         try {
             takeKeysOf(home);
         } catch (IOException | FormatException e) {
-            LOG.error("The MBR {} gets no keys of the issuer in {}: {}", file, home, e.toString());
+            LOG.error("The MBR {} could not be updated with the issuer's keys from {}: {}", file, home, e.toString());
         }
     }
 
-    /** Rewrites the file if the sealed issuer in this folder is not the one that it has. */
+    /** Rewrites the file's recovery keys if the sealed issuer in {@code home} has changed. */
     synchronized void takeKeysOf(Path home) throws IOException {
         EscrowedFiles issuer = EscrowedFiles.issuer(home);
         if (keys.filter(own -> own.issuer().equals(issuer)).isEmpty()) {
@@ -161,8 +160,8 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     }
 
     /**
-     * Takes a changed record over; its file follows, now or when it can be written again. An older one is passed over:
-     * a log is applied again from its beginning, and the sites of that time must not come back.
+     * Adopts a new MBR and writes it, retrying in the background on failure. Ignores an older MBR, so that replaying the log
+     * cannot bring back old sites.
      *
      * @param promise the highest epoch that this node has accepted; see {@link TopologyChangeSteps#hasLost}
      */
@@ -181,9 +180,9 @@ public final class MasterBackupRecordFile implements AutoCloseable {
         }
     }
 
-    /** Whether the file holds the newest record. */
+    /** Whether the file holds the newest MBR and recovery keys. */
     synchronized boolean isWritten() {
-        return !keysAreNew && Objects.equals(written, current); // mostly the very same
+        return !keysAreNew && Objects.equals(written, current); // usually the same instance
     }
 
     private synchronized boolean write() {

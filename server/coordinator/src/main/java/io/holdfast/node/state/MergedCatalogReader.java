@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * blocks.
  */
 public final class MergedCatalogReader {
-    /** The other site may be lost, too. */
+    /** Short, because the other site may be unreachable too. */
     private static final Duration STAND_IN = Duration.ofSeconds(5);
 
     private static final int PAGE_ROWS = 200;
@@ -38,22 +38,29 @@ public final class MergedCatalogReader {
     private final StateQueries lookup;
     private final Site site;
 
-    /** Those of a site. */
     public MergedCatalogReader(NodeRpcClients peers, StateQueries lookup, Site site) {
         this.peers = peers;
         this.lookup = lookup;
         this.site = site;
     }
 
-    /** Rows, newest first and each once, and who did not answer. */
+    /** Distinct rows, newest first, and the catalogs that did not respond. */
     public record Rows(List<CatalogRow> rows, List<CatalogApi.Silent> silent) {}
 
-    /** The newest pieces. @throws ApiException naming each silent catalog, when there is one */
+    /**
+     * Returns the newest rows from all of the site's catalogs.
+     *
+     * @throws ApiException if any of them is unreachable
+     */
     public List<CatalogRow> whole(CatalogFilter filter, int most) {
         return newest(rows(ask(filter, most).whole()), most);
     }
 
-    /** The newest pieces, as far as anybody knows them. @throws ApiException when no catalog of either site answers */
+    /**
+     * Returns the newest rows, using the other site and the cluster state for unreachable catalogs.
+     *
+     * @throws ApiException if no catalog of either site responds
+     */
     public Rows known(CatalogFilter filter, int most) {
         CatalogResponses<CatalogPiece> asked = ask(filter, most);
         List<CatalogRow> rows = new ArrayList<>(rows(asked.found()));
@@ -77,9 +84,9 @@ public final class MergedCatalogReader {
     }
 
     /**
-     * A client's backups, newest first. Pages are fetched as the stream is read.
+     * Returns a client's backups, newest first. Pages are fetched as the stream is read.
      *
-     * @throws ApiException if a catalog is silent at both sites
+     * @throws ApiException if a catalog is unreachable at both sites
      */
     public Stream<CatalogRow> history(UUID client) {
         Set<UUID> seen = new HashSet<>();
@@ -91,7 +98,7 @@ public final class MergedCatalogReader {
                 .filter(row -> seen.add(row.piece()));
     }
 
-    /** Begins at the previous page's last time, which more backups may share. */
+    /** Overlaps the previous page's last timestamp, because several backups may share it. */
     private List<CatalogRow> nextPage(UUID client, List<CatalogRow> previous) {
         if (previous.size() < PAGE_ROWS) {
             return List.of();
@@ -115,7 +122,7 @@ public final class MergedCatalogReader {
                 : whole(filter, rows);
     }
 
-    /** The row of a piece that has not expired, from the cluster state or the other site: for when its catalog is silent. */
+    /** Finds an unexpired piece's row in the cluster state or at the other site, for when its catalog is unreachable. */
     Optional<CatalogRow> standIn(UUID piece) {
         if (lookup.state().expiry(piece).filter(ExpiredPiece::isEverywhere).isPresent()) {
             return Optional.empty();
@@ -137,10 +144,10 @@ public final class MergedCatalogReader {
     }
 
     /**
-     * Whether a catalog is still needed, whatever its clients name now: for a backup that will end in it, for a piece that has not
-     * expired, or for one whose room is not free yet. A store frees nothing without the tombstone in the piece's own catalog.
+     * Whether a catalog is still needed for an unfinished backup, an unexpired piece, or an expired piece that is not deleted
+     * yet. A store frees a piece only when its own catalog has the tombstone.
      *
-     * @throws ApiException when nobody can tell: it is silent at both sites, and the cluster state has forgotten jobs
+     * @throws ApiException if the catalog is unreachable at both sites, and the cluster state has dropped jobs
      */
     public boolean isNeeded(CatalogResource catalog) {
         ClusterState state = lookup.state();
@@ -182,7 +189,7 @@ public final class MergedCatalogReader {
         List<CatalogPiece> ask(CatalogClient catalog) throws RemoteException;
     }
 
-    /** Empty when the catalog has no place there, or is silent there, too. */
+    /** Returns empty if the catalog has no address at the other site, or is unreachable there too. */
     private Optional<List<CatalogPiece>> atOtherSite(CatalogResource catalog, Question question) {
         Optional<Endpoint> there =
                 site == Site.WITNESS ? Optional.empty() : lookup.at(catalog.address(), site.peer());

@@ -17,21 +17,25 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Refuses writes that a node of an older release cannot follow: it stops at an unknown resource type, and ignores an unknown field. Only
- * nodes that answer count, because it takes a new resource, an invitation, to replace one that is lost. Thread-safe.
+ * Refuses writes that a node of an older release cannot follow: it stops at an unknown resource type, and ignores an unknown
+ * field. Only reachable nodes count, because replacing a lost node requires writing an invitation. Thread-safe.
  */
 public final class MixedVersionGuard {
-    /** Where no node is asked. */
+    /** A guard that allows every write. */
     public static final MixedVersionGuard NONE = new MixedVersionGuard(Map::of);
 
     private final Supplier<Map<String, String>> versions;
 
-    /** @param versions of the other nodes that answer now, by id, as they say it */
+    /** @param versions the reported version of each reachable node, by node id */
     public MixedVersionGuard(Supplier<Map<String, String>> versions) {
         this.versions = versions;
     }
 
-    /** Refuses a command that some node could not follow. @throws ApiException REFUSED, naming the node */
+    /**
+     * Refuses a command that some node does not support.
+     *
+     * @throws ApiException REFUSED, naming the node
+     */
     public void requireKnown(StateCommand command) {
         if (command instanceof StateCommand.PutResource(Resource resource, _)) {
             since(resource)
@@ -39,7 +43,7 @@ public final class MixedVersionGuard {
                             require(needed, resource.type().word() + " '" + resource.name() + "'"));
         } else if (command instanceof StateCommand.JobOpened job
                 && job.level().equals(JobRecord.IMPORT)) {
-            // A node of 0.2 would take it for a backup of today.
+            // A node of 0.2 would treat an import as a current backup.
             require(new Release(0, 3, 0), "the import");
         }
     }
@@ -59,7 +63,7 @@ public final class MixedVersionGuard {
                 });
     }
 
-    /** The first release that knows all of a resource; empty when {@link Release#OLDEST_PEER} does. */
+    /** Returns the first release that fully supports a resource; empty if {@link Release#OLDEST_PEER} does. */
     private static Optional<Release> since(Resource resource) {
         if (resource.type() == Resource.Type.POLICY
                 && PolicyResource.isLockUntilExpiry(resource.info())) {
@@ -86,7 +90,7 @@ public final class MixedVersionGuard {
         }
         if (resource.type() == Resource.Type.CLIENT && !ClientNames.former(resource).isEmpty()) {
             return Optional.of(
-                    new Release(0, 3, 0)); // a leader of 0.2 would give the old name away
+                    new Release(0, 3, 0)); // a leader of 0.2 would let another client take the old name
         }
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.

@@ -44,7 +44,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
 
     private record Seen(Resource holder, Epoch epoch) {}
 
-    /** @param lineage the one that this node works with */
+    /** @param lineage this node's current lineage */
     public NodeKeyringFiles(NodeConfig config, MasterBackupRecordFile mbr, Supplier<UUID> lineage) {
         this.config = config;
         this.folder = new KeyringFolder(config.identity().resolveSibling(""));
@@ -120,7 +120,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
         }
     }
 
-    /** An MBR without keys opens with no passphrase. */
+    /** True for an MBR without recovery keys, because no passphrase unlocks anything in it. */
     private static boolean fits(String mbrText, Keyring keyring) {
         return MbrRecoveryKeys.in(mbrText)
                 .map(keys -> keys.issuer().keyring().equals(Optional.of(keyring)))

@@ -56,17 +56,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * This node's RPC clients for agents, storages and catalogs. Whoever answers must have the certificate of the client, or of the
+ * This node's RPC clients for agents, storages and catalogs. The peer must present the certificate of the client, or of the
  * node that the MBR has at that host: an address proves nothing. Every call carries the epoch that this node has accepted at that
  * moment. Thread-safe.
  */
 public final class NodeRpcClients implements AutoCloseable {
-    /** Agents tell of one thing at a time; whoever owns one must not fill this process' memory. */
+    /** Agents send small messages; the limit keeps a compromised one from exhausting this process's memory. */
     private static final int MAX_AGENT_MESSAGE = 1 << 20;
 
     private static final int CONNECT_MILLIS = 5_000;
 
-    /** In no certificate. */
+    /** A placeholder that matches no certificate. */
     private static final String NOBODY = "(no node of the MBR)";
 
     private final TlsMaterial tls;
@@ -77,7 +77,7 @@ public final class NodeRpcClients implements AutoCloseable {
     private final InstantSource clock;
     private final Supplier<ClusterState> record;
 
-    /** @param alarms notified when somebody else answers than was meant */
+    /** @param alarms notified when a peer has an unexpected identity */
     public NodeRpcClients(
             TlsMaterial tls,
             Supplier<Epoch> epoch,
@@ -98,7 +98,7 @@ public final class NodeRpcClients implements AutoCloseable {
         return WireCodec.context(tls.identity().cluster(), epoch.get());
     }
 
-    /** Lets an agent do with a storage what the job's plan says, in this node's name. */
+    /** Completes a job's ticket for a storage, and signs it with this node's key. */
     public Ticket ticket(TicketBody.Builder body, Endpoint storage) {
         return JobTickets.sign(
                 body.setCluster(WireCodec.bytes(tls.identity().cluster()))
@@ -113,7 +113,7 @@ public final class NodeRpcClients implements AutoCloseable {
                 tls);
     }
 
-    /** The id in the certificate of whatever a node serves at an endpoint. */
+    /** Returns the node id that the certificate of a service at this endpoint must have. */
     public static String nodeAt(Mbr mbr, Endpoint endpoint) {
         return mbr.nodeAt(endpoint.host()).map(NodeAddress::id).orElse(NOBODY);
     }
@@ -139,7 +139,7 @@ public final class NodeRpcClients implements AutoCloseable {
                 .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** A channel of its own to a client's agent; the caller shuts it down. */
+    /** Opens an uncached channel to a client's agent. The caller must shut it down. */
     public ManagedChannel dialOnce(Endpoint endpoint, UUID client) {
         return GrpcTls.channel(
                 endpoint,
@@ -155,7 +155,6 @@ public final class NodeRpcClients implements AutoCloseable {
         return listens(agent, CONNECT_MILLIS);
     }
 
-    /** As above, with another timeout. */
     public static boolean listens(Endpoint agent, int timeoutMillis) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(agent.host(), agent.requirePort()), timeoutMillis);
@@ -166,14 +165,14 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /**
-     * Whether a client's own agent answers at an address. Changes nothing there, not even its epoch. Another machine raises no alarm,
-     * because the two sites may use the same addresses.
+     * Whether a client's own agent responds at an address. Has no effect on the agent, not even on its epoch. A different
+     * machine raises no alarm, because the two sites may use the same addresses.
      */
     public boolean answers(Endpoint endpoint, UUID client, Duration deadline) {
         return answers(endpoint, client, Site.LOCAL, deadline);
     }
 
-    /** As above, for the agent that was enrolled for a site. */
+    /** Whether the client's agent that was enrolled for {@code site} responds at an address. */
     public boolean answers(Endpoint endpoint, UUID client, Site site, Duration deadline) {
         // The enrolled key is enough: an agent that missed a change of CA is renewed before its
         // job.
@@ -240,19 +239,19 @@ public final class NodeRpcClients implements AutoCloseable {
         channels.forgetFailed(endpoint);
     }
 
-    /** Hangs up on the agents that were revoked since they were dialled. */
+    /** Closes the channels to agents that have been revoked since they connected. */
     public void cutRevoked() {
         channels.cutRevoked();
     }
 
-    /** What serves in the name of a storage's address: that storage, or a pool. */
+    /** Returns a client for a storage address, which may stand for a single store or a pool. */
     public StorageTarget storage(Endpoint endpoint) {
         return PoolQueries.map(record.get(), endpoint)
                 .<StorageTarget>map(map -> new PoolClient(map, member -> store(member.endpoint())))
                 .orElseGet(() -> store(endpoint));
     }
 
-    /** A piece that was committed in the name of an address; also at those who leave its pool, and have not handed it over yet. */
+    /** Finds a piece at a storage address, including on members that are leaving its pool and still hold the piece. */
     public Optional<StoredPiece> piece(Endpoint endpoint, ChunkId header) throws RemoteException {
         Optional<StoredPiece> found = storage(endpoint).piece(header);
         for (PoolMap.Member leaver :
@@ -264,12 +263,11 @@ public final class NodeRpcClients implements AutoCloseable {
         return found;
     }
 
-    /** A member of a pool. */
     public PoolMemberClient member(Endpoint endpoint) {
         return new PoolMemberClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
     }
 
-    /** The one store at an address, whatever pool it is in. */
+    /** Returns a client for the single store at an address, ignoring any pool. */
     public StorageClient store(Endpoint endpoint) {
         return new StorageClient(
                 channel(endpoint, PeerIdentity.STORAGE),
@@ -277,7 +275,7 @@ public final class NodeRpcClients implements AutoCloseable {
                 StorageClient.Options.DEFAULT);
     }
 
-    /** For one task of the pool that these stores are members of; if they are of none, it runs nothing. */
+    /** Returns a client for one task on these pool members. It does nothing if the stores belong to no pool. */
     public PoolTaskClient poolTask(Collection<Endpoint> stores) {
         List<PoolMap.Member> members =
                 PoolQueries.of(record.get()).stream()
@@ -296,7 +294,6 @@ public final class NodeRpcClients implements AutoCloseable {
         return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context);
     }
 
-    /** The same, with a deadline for each call. */
     public CatalogClient catalog(Endpoint endpoint, Duration deadline) {
         return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context, deadline);
     }
@@ -343,7 +340,11 @@ public final class NodeRpcClients implements AutoCloseable {
                                 "Create its resource again"));
     }
 
-    /** The row of a piece, from whichever catalog has it, or whoever stands in for a silent one. @throws ApiException NOT_FOUND */
+    /**
+     * Finds a piece's row in any catalog. For an unreachable one, falls back to the cluster state and the other site.
+     *
+     * @throws ApiException NOT_FOUND
+     */
     public CatalogRow catalogRow(StateQueries lookup, UUID piece) throws RemoteException {
         CatalogResponses<CatalogPiece> asked = CatalogResponses.piece(this, lookup, piece);
         for (CatalogPiece found : asked.found()) {
@@ -363,13 +364,13 @@ public final class NodeRpcClients implements AutoCloseable {
                         + " catalog has lost rows: holdfast catalog rebuild --help");
     }
 
-    /** Where the storage of an identifier's head is served at a site. */
+    /** Returns the address at which a site serves an identifier's storage. */
     public static Optional<Endpoint> storageAt(
             StateQueries lookup, Identifier location, Site site) {
         return lookup.at(location.endpoint(), site);
     }
 
-    /** All the places of a list of local endpoints at a site. */
+    /** Maps local endpoints to their distinct addresses at a site, skipping unmapped ones. */
     public static List<Endpoint> at(StateQueries lookup, List<Endpoint> local, Site site) {
         return local.stream().flatMap(e -> lookup.at(e, site).stream()).distinct().toList();
     }

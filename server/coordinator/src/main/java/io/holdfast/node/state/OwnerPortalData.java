@@ -29,17 +29,16 @@ import java.util.stream.Stream;
  *
  * <table>
  * <caption>The notes</caption>
- * <tr><td>{@code settings ACCOUNT}</td><td>what a person has chosen; a URL is sealed for the nodes</td></tr>
- * <tr><td>{@code told ACCOUNT}</td><td>up to when that person has been told, and why not further</td></tr>
+ * <tr><td>{@code settings ACCOUNT}</td><td>a person's preferences; a URL is encrypted for the nodes</td></tr>
+ * <tr><td>{@code told ACCOUNT}</td><td>how far that person was notified, and any delivery error</td></tr>
  * <tr><td>{@code accepted CLIENT}</td><td>the last answer to a hand-over</td></tr>
- * <tr><td>{@code message CLIENT TIME}</td><td>one of its thread</td></tr>
+ * <tr><td>{@code message CLIENT TIME}</td><td>one message of the client's thread</td></tr>
  * </table>
  */
 public final class OwnerPortalData {
-    /** So many messages are kept of one client. The audit log has them all. */
+    /** Older messages remain only in the audit log. */
     public static final int OF_A_CLIENT = 30;
 
-    /** So many are kept in all. */
     static final int MESSAGES = 10_000;
 
     private static final String MESSAGE = "message ";
@@ -49,13 +48,13 @@ public final class OwnerPortalData {
     /**
      * A person's settings.
      *
-     * @param settings with no more than the beginning of a URL
-     * @param sealed all of that URL; empty without one
-     * @param savedMicros 0 when the person has chosen nothing
+     * @param settings contains only the beginning of a webhook URL
+     * @param sealed the complete URL, encrypted; empty without one
+     * @param savedMicros 0 if the person has never saved settings
      */
     public record Preferences(Settings settings, String sealed, long savedMicros) {}
 
-    /** Up to when a person has been told; {@code problem} is empty, or says why the next message has not arrived. */
+    /** How far a person has been notified. {@code problem} is empty, or the reason why the next delivery failed. */
     public record NotifiedUpTo(long untilMicros, String problem) {}
 
     private static Resource note(String name, Map<String, String> info) {
@@ -78,7 +77,10 @@ public final class OwnerPortalData {
         return Json.strings(note.info()).view();
     }
 
-    /** Those of an account. Who has chosen nothing is written to where the name, or that at the provider, is a mail address. */
+    /**
+     * Returns an account's preferences. By default, mail goes to the provider's or the account's name if that is a mail
+     * address.
+     */
     public static Preferences settings(ClusterState state, Resource account) {
         return read(state, "settings " + account.id())
                 .map(note ->
@@ -106,7 +108,6 @@ public final class OwnerPortalData {
                                 0));
     }
 
-    /** The note of an account's settings. */
     public static Resource of(UUID account, Preferences kept) {
         Settings settings = kept.settings();
         return note(
@@ -128,7 +129,7 @@ public final class OwnerPortalData {
                         Long.toString(kept.savedMicros())));
     }
 
-    /** Empty until the first message. */
+    /** Returns how far an account has been notified; empty before its first notification. */
     public static Optional<NotifiedUpTo> told(ClusterState state, UUID account) {
         return read(state, "told " + account)
                 .map(note ->
@@ -136,14 +137,13 @@ public final class OwnerPortalData {
                                 Long.parseLong(note.string("until")), note.string("problem")));
     }
 
-    /** The note of what an account was told. */
     public static Resource of(UUID account, NotifiedUpTo told) {
         return note(
                 "told " + account,
                 Map.of("until", Long.toString(told.untilMicros()), "problem", told.problem()));
     }
 
-    /** Empty when the client has no owner, or when one of that owner's present people has accepted it. */
+    /** Returns a client's pending hand-over; empty if it has no owner, or one of the owner's current people has accepted it. */
     public static Optional<OwnerApi.Handover> handover(ClusterState state, Resource client) {
         Optional<OwnerResource> owner = ClientOwnership.of(state, client);
         Optional<JsonView> last = read(state, "accepted " + client.id());
@@ -164,7 +164,7 @@ public final class OwnerPortalData {
                         counts ? note.string("by") : null));
     }
 
-    /** The note of a person's answer to the hand-over of a client. */
+    /** Builds the note that records a person's response to a client's hand-over. */
     public static Resource answer(
             ClusterState state, Resource client, String person, boolean declined) {
         return note(
@@ -180,7 +180,7 @@ public final class OwnerPortalData {
                         handover(state, client).map(OwnerApi.Handover::from).orElse("")));
     }
 
-    /** The clients whose last answer was a no; it may be of an owner before. */
+    /** Returns the clients whose last hand-over was declined, possibly by a previous owner. */
     public static Stream<UUID> declined(ClusterState state) {
         return state.resources(Resource.Type.OWNER_NOTE, "accepted ").stream()
                 .map(VersionedResource::resource)
@@ -188,7 +188,7 @@ public final class OwnerPortalData {
                 .map(OwnerPortalData::subject);
     }
 
-    /** The thread of a client, oldest first. */
+    /** Returns the messages about a client, oldest first. */
     public static List<Message> messages(ClusterState state, UUID client) {
         return state.resources(Resource.Type.OWNER_NOTE, MESSAGE + client).stream()
                 .map(note -> message(note.resource()))
@@ -216,7 +216,6 @@ public final class OwnerPortalData {
         return Long.parseLong(message.name().split(" ", 3)[2]);
     }
 
-    /** The note of a message about a client. */
     public static Resource of(UUID client, Message message) {
         return note(
                 String.format(Locale.ROOT, "%s%s %018d", MESSAGE, client, message.at().micros()),
@@ -233,7 +232,7 @@ public final class OwnerPortalData {
         return UUID.fromString(note.name().split(" ", 3)[1]);
     }
 
-    /** The ids of the messages that are too many, after one about this client. */
+    /** Returns the ids of the oldest messages beyond the limits, after one was added for this client. */
     public static List<UUID> surplus(ClusterState state, UUID client) {
         List<VersionedResource> own = state.resources(Resource.Type.OWNER_NOTE, MESSAGE + client);
         boolean tooMany = own.size() > OF_A_CLIENT;

@@ -20,20 +20,20 @@ import java.util.Optional;
 
 /** Queries on the cluster state about storage pools. Pure. */
 public final class PoolQueries {
-    /** Each list of them is read once, for as long as a record has it. */
+    /** Caches the parsed pools until the list of pool resources changes. */
     private static final DerivedValueCache.Key<List<PoolResource>> READ =
             new DerivedValueCache.Key<>();
 
     private PoolQueries() {}
 
-    /** Those of both sites. */
+    /** Returns the pools of both sites. */
     public static List<PoolResource> of(ClusterState state) {
         var all = state.resources(Resource.Type.POOL);
         return all.derived()
                 .get(READ, () -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
     }
 
-    /** The pool that serves in the name of an address at its site. */
+    /** Returns the pool behind a storage address. */
     public static Optional<PoolResource> at(ClusterState state, Endpoint storage) {
         return of(state).stream().filter(pool -> pool.storage().equals(storage)).findFirst();
     }
@@ -45,7 +45,7 @@ public final class PoolQueries {
                 .orElse(List.of());
     }
 
-    /** The map by which that address is sent to; empty while the storage there is all there is. */
+    /** Returns the placement map for a storage address; empty if the store at that address is the only member. */
     public static Optional<PoolMap> map(ClusterState state, Endpoint storage) {
         return at(state, storage)
                 .map(PoolResource::map)
@@ -54,14 +54,14 @@ public final class PoolQueries {
                                 || !map.members().getFirst().endpoint().equals(storage));
     }
 
-    /** Every store that may have something of that address. */
+    /** Returns every store that may hold data of a storage address. */
     public static List<Endpoint> stores(ClusterState state, Endpoint storage) {
         return at(state, storage)
                 .map(pool -> pool.members().stream().map(PoolMap.Member::endpoint).toList())
                 .orElse(List.of(storage));
     }
 
-    /** The pool that a store is a member of; else the one that has its address as a name. */
+    /** Returns the pool that a store is a member of, or else the pool named by its address. */
     public static Optional<PoolResource> ofStore(ClusterState state, Endpoint own) {
         for (PoolResource pool : of(state)) {
             if (pool.members().stream().anyMatch(member -> member.endpoint().equals(own))) {
@@ -78,17 +78,17 @@ public final class PoolQueries {
                 .anyMatch(member -> member.endpoint().equals(own));
     }
 
-    /** The address that identifiers have for a store at its site; empty for one that has left the pool of its name. */
+    /** Returns the storage address under which a store is used; empty if it has left the pool named by its own address. */
     public static Optional<Endpoint> nameOf(ClusterState state, Endpoint own) {
         Endpoint name = ofStore(state, own).map(PoolResource::storage).orElse(own);
         return Optional.of(name).filter(_ -> stores(state, name).contains(own));
     }
 
     /**
-     * The pools as a device configures them, one for each site of which it names a node. Nothing is placed yet.
+     * Returns the pools that a device configures, one per site, regardless of current data placement.
      *
-     * @return the members by the pool's address
-     * @throws ApiException REFUSED for what cannot be
+     * @return the members by pool address
+     * @throws ApiException REFUSED for an invalid configuration
      */
     public static Map<Endpoint, List<PoolMap.Member>> wished(
             StateQueries lookup, DeviceResource device) {

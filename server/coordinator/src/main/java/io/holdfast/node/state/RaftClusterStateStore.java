@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes the cluster state through Raft, in this node's current lineage. Blocking; thread-safe. A refusal of the state
- * machine is an {@link ApiException} of kind REFUSED or STALE_EPOCH, a lost answer one of kind UNKNOWN: those two never mix.
+ * Reads and writes the cluster state through Raft, in this node's current lineage. Blocking; thread-safe. A refused write
+ * throws an {@link ApiException} of kind REFUSED or STALE_EPOCH. UNKNOWN is never a refusal: it means that the response was
+ * lost.
  */
 public final class RaftClusterStateStore implements ClusterStateStore {
     private static final Logger LOG = LoggerFactory.getLogger(RaftClusterStateStore.class);
@@ -68,12 +69,11 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         lineage = newLineage;
     }
 
-    /** The nodes that can keep a command from being written. */
     public MixedVersionGuard oldNodes() {
         return oldNodes;
     }
 
-    /** What both sites have of this log, while this node leads it. */
+    /** Sets the tracker of both sites' acknowledgements for this node's current leadership. */
     public void acknowledged(SiteAckProgress now) {
         acknowledged = now;
     }
@@ -82,10 +82,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         return acknowledged;
     }
 
-    /**
-     * What is applied here, however old. While no lineage is open (it was left, the next one is not
-     * joined yet) what was known last.
-     */
+    /** Returns the locally applied state, which may be stale. While no lineage is open, returns the last known state. */
     @Override
     public ClusterState state() {
         try {
@@ -99,7 +96,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         return last;
     }
 
-    /** What is known while no lineage is open: the state of the lineage that was left. */
+    /** Sets the state to return while no lineage is open. */
     public void remember(ClusterState known) {
         last = known;
     }
@@ -113,7 +110,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         }
     }
 
-    /** Newest index that is durable at the other site; -1 when none, or when this node leads not. */
+    /** Returns the newest index that is durable at the other site; -1 if none, or if this node is not the leader. */
     public long protectedIndex() {
         return acknowledged.protectedIndex();
     }
@@ -124,8 +121,8 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     }
 
     /**
-     * Writes once what an operator has signed, however often and to whichever leader the request comes;
-     * anything else, each time.
+     * Writes a command. Within a signed operator request it is written only once, even if the request is repeated at another
+     * leader.
      */
     @Override
     public CommittedWrite submit(StateCommand command) {
@@ -139,14 +136,18 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         return UUID.nameUUIDFromBytes(entry.toBytes().toByteArray());
     }
 
-    /** Writes a note, and says whether the operation that it is about was new to the cluster state. */
+    /** Writes an audit note once per operation, and returns whether this was the first time. */
     public boolean isFirst(StateCommand.AuditNote note, UUID operation) {
         long before = appliedIndex();
         byte[] name = ("first/" + operation).getBytes(StandardCharsets.UTF_8);
         return submit(note, UUID.nameUUIDFromBytes(name)).index() > before;
     }
 
-    /** Writes. @throws ApiException as the class comment says */
+    /**
+     * Writes a command, deduplicated by its operation id.
+     *
+     * @throws ApiException if it is refused, there is no leader, or the outcome is unknown
+     */
     @Override
     public CommittedWrite submit(StateCommand command, UUID operation) {
         return submit(epoch.get(), command, operation);
@@ -188,9 +189,9 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     }
 
     /**
-     * What somebody did, and the newest entry that it wrote.
+     * An action's result and the newest log entry that it wrote.
      *
-     * @param index of that entry; where nothing was written, the newest that is applied here
+     * @param index that entry's index, or the applied index if nothing was written
      */
     public record WriteResult<T>(T result, UUID lineage, long index) {}
 
@@ -209,7 +210,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
 
     private static final ScopedValue<Newest> NEWEST = ScopedValue.newInstance();
 
-    /** Does something in this thread, and says which entry has it all. */
+    /** Runs an action on this thread, and returns its result with the newest log entry that it wrote. */
     public <T> WriteResult<T> noting(Supplier<T> what) {
         Newest newest = new Newest();
         T result = ScopedValue.where(NEWEST, newest).call(what::get);
@@ -237,7 +238,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
                 kind, refused.message(), refused.next(), refused.epoch().toString(), null, null);
     }
 
-    /** Writes an idempotent command, repeatedly, until it is done, it is refused (logged), or this node leads no more. */
+    /** Retries an idempotent command until it succeeds, is refused (which is logged), or this node loses leadership. */
     public void submitWhileLeading(StateCommand command, UUID operation)
             throws InterruptedException {
         while (true) {
@@ -268,9 +269,9 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     }
 
     /**
-     * Writes an idempotent command into a lineage that is just electing its leader.
+     * Retries an idempotent command while a new lineage elects its leader.
      *
-     * @throws ApiException when it was refused, or nobody led for {@link #ELECTION_LIMIT}
+     * @throws ApiException if it is refused, or there is no leader within {@link #ELECTION_TIMEOUT}
      */
     @Override
     public void submitOnceLed(StateCommand command, UUID operation) throws InterruptedException {
@@ -300,17 +301,17 @@ public final class RaftClusterStateStore implements ClusterStateStore {
             if (left < 0) {
                 return false;
             }
-            // A while at a time: another leadership has another book.
+            // Wait in short slices, because a change of leadership replaces the tracker.
             acknowledged.await(index, Duration.ofNanos(Math.min(left, WHILE.toNanos())));
         }
         return true;
     }
 
     /**
-     * A storage or a catalog has refused something. When it has accepted a higher epoch, this node must not act any more; one that
-     * cannot be is an alarm. Agents are not believed: never pass on what they say.
+     * Handles a refusal by a storage or catalog. A higher epoch in it fences this node; an impossible one raises an alarm.
+     * Never pass an agent's refusal: agents are not trusted.
      *
-     * @param who refused, for the alarm
+     * @param source names the refusing service in the alarm
      */
     public void refusedBy(String who, RemoteException.Refused refusal) {
         Epoch own = epoch.get();

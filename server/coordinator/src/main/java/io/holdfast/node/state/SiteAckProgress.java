@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * makes one for each epoch that it leads. Thread-safe.
  */
 public final class SiteAckProgress {
-    /** For a node that leads nothing: it knows of no acknowledgement. */
+    /** The instance for a node that is not the leader. It reports no acknowledgements. */
     public static final SiteAckProgress NOTHING = new SiteAckProgress(null, -1);
 
     private static final int MAX_JOBS = 10_000;
@@ -29,12 +29,10 @@ public final class SiteAckProgress {
     private final @Nullable SiteAckTracker book;
     private final Map<UUID, Long> jobs = new HashMap<>();
 
-    /** Records of jobs that are not in {@link #jobs} stand at or below this index. */
+    /** The log entries of jobs that are not in {@link #indexByJob} are at or below this index. */
     private long floor;
 
-    /**
-     * @param floor what was applied here when this node began to lead
-     */
+    /** @param floorIndex the applied index when this node became leader */
     public SiteAckProgress(@Nullable SiteAckWaiter watch, long floor) {
         this.watch = watch;
         this.book = watch == null ? null : watch.book();
@@ -46,7 +44,7 @@ public final class SiteAckProgress {
         return book == null ? -1 : book.protectedIndex();
     }
 
-    /** Waits until that has reached an index, or for some time. @return whether it has */
+    /** Waits until {@link #protectedIndex} reaches an index, and returns whether it did so in time. */
     public boolean await(long index, Duration most) throws InterruptedException {
         SiteAckWaiter known = watch;
         if (known == null) {
@@ -60,7 +58,7 @@ public final class SiteAckProgress {
         } catch (TimeoutException e) {
             return false;
         } catch (CancellationException e) {
-            Thread.sleep(most); // this node leads no more: whoever asks in a loop must not spin
+            Thread.sleep(most); // leadership was lost; keeps a looping caller from spinning
             return false;
         } catch (ExecutionException e) {
             throw new IllegalStateException("a watch completes or is cancelled", e);
@@ -74,12 +72,12 @@ public final class SiteAckProgress {
         return book == null ? -1 : book.otherSiteIndex();
     }
 
-    /** Newest index that a quorum of the own site has, this leader left out of account. */
+    /** Newest index that a quorum of this site has, not counting this leader. */
     public long ownSite(long applied) {
         return book == null ? applied : Math.min(applied, book.ownSiteIndex());
     }
 
-    /** The newest record of a job was written at this index. */
+    /** Records the index of a job's newest log entry. */
     synchronized void recorded(UUID lineage, UUID job, long index) {
         if (book == null || !book.lineage().equals(lineage)) {
             return;
@@ -95,9 +93,9 @@ public final class SiteAckProgress {
     }
 
     /**
-     * Whether a quorum of each site has a job's newest record.
+     * Whether a quorum of each site has a job's newest log entry.
      *
-     * @param applied newest index applied here, for a record that another node wrote
+     * @param appliedIndex used for an entry that another node wrote
      */
     public boolean isRecorded(JobRecord job, LongSupplier applied) {
         long index;

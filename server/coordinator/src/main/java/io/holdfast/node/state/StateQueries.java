@@ -41,15 +41,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queries on the cluster state: typed resources by name, addresses by site. Pure. What is not
- * there is an {@link ApiException} of kind NOT_FOUND or REFUSED that names it.
+ * Queries on the cluster state: typed resources by name, addresses by site. Pure. A missing item causes an {@link ApiException}
+ * of kind NOT_FOUND or REFUSED that names it.
  */
 public final class StateQueries {
     private static final Logger LOG = LoggerFactory.getLogger(StateQueries.class);
     private static final Pattern SUBJECT =
             Pattern.compile("holdfast://[0-9a-f-]{36}/[a-z]+/[^\\s:,]+|agent ([0-9a-f-]{36})");
 
-    /** For as long as a record has this very list of them. */
+    /** Caches the parsed clients until the list of client resources changes. */
     private static final DerivedValueCache.Key<List<Client>> LISTED = new DerivedValueCache.Key<>();
 
     private final ClusterState state;
@@ -59,13 +59,12 @@ public final class StateQueries {
 
     private final Map<String, Optional<ScheduleResource>> schedules = new ConcurrentHashMap<>();
 
-    /** By the name of the group. */
     private final Map<String, PolicyResource> policies = new ConcurrentHashMap<>();
 
     /** The only clients that {@link #clients} lists; null for all. */
     private final @Nullable List<UUID> only;
 
-    /** The survivors to use instead of the recorded ones; null for those. */
+    /** Overrides the recorded survivors, unless null. */
     private final @Nullable Set<UUID> assumed;
 
     private StateQueries(
@@ -81,7 +80,7 @@ public final class StateQueries {
         this.placement = new EndpointSiteMap(site, overrides());
     }
 
-    /** Where storages that were lost are served: their addresses, and those of their devices. */
+    /** Maps the addresses of failed-over storages, and of their devices, to the site that serves them. */
     private Map<Endpoint, Site> overrides() {
         Map<Endpoint, Site> overrides = new HashMap<>();
         for (FailedOverStorage move : state.storageMoves()) {
@@ -115,7 +114,7 @@ public final class StateQueries {
         return new StateQueries(state, only, assumed, site);
     }
 
-    /** Whether {@link #clients} lists some alone. */
+    /** Whether {@link #clients} lists only a subset. */
     public boolean isNarrowed() {
         return only != null;
     }
@@ -135,14 +134,14 @@ public final class StateQueries {
                     policy.drMayExpireFirst());
         }
 
-        /** Whether each site surely keeps every piece that it would by {@code other}. */
+        /** Whether each site is certain to keep every piece that it would keep under {@code other}. */
         public boolean keepsAllOf(SiteRetention other) {
             return local.keepsAllOf(other.local)
                     && dr.keepsAllOf(other.dr)
                     && (other.drMayGoFirst || !drMayGoFirst);
         }
 
-        /** Whether one site at least never lets a piece go. */
+        /** Whether at least one site never expires a piece. */
         public boolean somewhereForever() {
             return local.forever() || dr.forever();
         }
@@ -180,7 +179,7 @@ public final class StateQueries {
                 .map(StateQueries::read);
     }
 
-    /** What people call the holder of a certificate: {@code client NAME}, {@code node d1}; other texts stay. */
+    /** Converts a certificate URI to {@code client NAME}, {@code node d1} or the like. Other text is returned unchanged. */
     public String subject(String uri) {
         PeerIdentity peer;
         try {
@@ -197,7 +196,7 @@ public final class StateQueries {
                 : peer.role() + " " + peer.id();
     }
 
-    /** A message with the names of its subjects in the place of their certificates' ids. */
+    /** Replaces the certificate URIs and agent ids in a message with display names. */
     public String readable(String message) {
         return SUBJECT.matcher(message)
                 .replaceAll(found ->
@@ -228,7 +227,7 @@ public final class StateQueries {
                 name -> GroupResource.of(named(Resource.Type.GROUP, name, client)));
     }
 
-    /** The schedule that a client's group names; empty when there is no such one. */
+    /** Returns the schedule of a client's group, if it exists. */
     public Optional<ScheduleResource> schedule(Client client) {
         return schedules.computeIfAbsent(
                 group(client).schedule(),
@@ -245,10 +244,7 @@ public final class StateQueries {
                                 named(Resource.Type.POLICY, group(client).policy(), client)));
     }
 
-    /**
-     * How long each site keeps what a client has backed up. One that is gone, or whose group or policy is, keeps it for
-     * ever.
-     */
+    /** Returns a client's retention at each site; forever if the client, its group or its policy is gone. */
     public SiteRetention keeping(UUID client) {
         try {
             return client(client)
@@ -260,7 +256,7 @@ public final class StateQueries {
         }
     }
 
-    /** When it was last changed how long a client's pieces are kept, in epoch microseconds; 0 for never. */
+    /** Returns when a client's retention was last changed; 0 for never. */
     public long ruledMicros(UUID client) {
         Optional<VersionedResource> group =
                 client(client).flatMap(c -> state.resource(Resource.Type.GROUP, c.view().group()));
@@ -299,7 +295,7 @@ public final class StateQueries {
                 .toList();
     }
 
-    /** Where the catalogs are served at the local site: see {@link NodeRpcClients#at}. */
+    /** Returns the catalogs' addresses at the local site. {@link NodeRpcClients#resolveAll} maps them to another site. */
     public List<Endpoint> catalogAddresses() {
         return catalogs().stream().map(CatalogResource::address).toList();
     }
@@ -325,19 +321,19 @@ public final class StateQueries {
                                 "Create it, or change the client"));
     }
 
-    // ---------------------------------------------------------------- addresses
+    // Address resolution
 
-    /** Where an identifier is dialled now: at the active site, but for storages that were lost. */
+    /** Resolves an identifier at the active site, except that a failed-over storage resolves to where it is served. */
     AddressResolution resolve(Identifier logical) {
         return resolve(logical, placement);
     }
 
-    /** Where an identifier would be dialled with everything at one site. */
+    /** Resolves an identifier as if everything were served at one site. */
     AddressResolution resolve(Identifier logical, Site site) {
         return resolve(logical, EndpointSiteMap.at(site));
     }
 
-    /** A survivor has not moved, and neither have the other systems that its identifiers name. */
+    /** A survivor's identifiers resolve unchanged: neither it nor the systems that they name have moved. */
     private AddressResolution resolve(Identifier logical, EndpointSiteMap where) {
         return isSurvivorAt(logical.endpoint(), where)
                 ? new AddressResolution.Resolved(logical, List.of())
@@ -390,7 +386,11 @@ public final class StateQueries {
                         .isPresent();
     }
 
-    /** The physical identifier. @throws ApiException REFUSED naming the address without a mapping */
+    /**
+     * Resolves a logical identifier to its current addresses.
+     *
+     * @throws ApiException REFUSED, naming an address that has no mapping
+     */
     public Identifier physical(Identifier logical) {
         return required(resolve(logical));
     }
@@ -406,15 +406,12 @@ public final class StateQueries {
         };
     }
 
-    /**
-     * The site that keeps a piece alone: its store is the one to read from. Empty when both keep it, or none,
-     * or when that site was declared lost.
-     */
+    /** Returns the only site that still keeps a piece. Empty if both or neither do, or if that site was declared lost. */
     public Optional<Site> keeper(UUID piece) {
         return state.keeper(piece).filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
     }
 
-    /** How an identifier that reads a piece is dialled: where its storage is served, or where it is kept. */
+    /** Resolves a read of a piece at the only site that keeps it, if any, and otherwise as usual. */
     private AddressResolution resolveToRead(Identifier logical, UUID piece) {
         return keeper(piece).map(site -> resolve(logical, site)).orElseGet(() -> resolve(logical));
     }
@@ -424,7 +421,7 @@ public final class StateQueries {
         return required(resolveToRead(logical, piece));
     }
 
-    /** An identifier that reads a piece, as it is dialled now. */
+    /** Describes how an identifier that reads a piece currently resolves. */
     public IdentifierView viewToRead(Identifier logical, UUID piece) {
         return view(logical, resolveToRead(logical, piece));
     }
@@ -525,7 +522,7 @@ public final class StateQueries {
             if (site == Site.DR && isSurvivor(client)) {
                 reasons.put(client.id(), StateCommand.SetSuspended.SURVIVOR);
             } else if (unbacked(client, site).isPresent()) {
-                // The keyword alone: the entry lists a whole fleet.
+                // Store only the keyword, because the entry may list thousands of clients.
                 reasons.put(client.id(), client.view().retired() ? "RETIRED" : "SUSPENDED_IN_DR");
             }
         }

@@ -10,14 +10,14 @@ import java.util.function.Function;
  * slow machines depend on those. Immutable.
  */
 public final class Timing {
-    /** The system clock and the product's waits. */
+    /** The system clock and the production durations. */
     public static final Timing REAL = new Timing(InstantSource.system(), wait -> wait.real);
 
     /** Waits in elapsed time, which moving the wall clock does not shorten. */
     public enum Wait {
         /** The upper limit of every pause that a background loop makes through {@link IdleBackoff}. */
         MAX_LOOP_PAUSE(60),
-        /** The silence of its agent after which a job fails. */
+        /** How long an agent may be unreachable before its job fails. */
         AGENT_LOST(60),
         /** The period of the liveness probes of agents. */
         AGENT_PROBE(30),

@@ -24,19 +24,19 @@ import org.jspecify.annotations.Nullable;
  * Waits until an operator's write is PROTECTED, or {@link WriteAckRules} gives another answer, and counts the outcomes. Thread-safe.
  */
 public final class WriteAckWaiter {
-    /** How often it looks for what no acknowledgement tells: leadership lost, ASYNC committed. */
+    /** How often to check for events that no acknowledgement signals: lost leadership, or a committed change to ASYNC. */
     private static final long PAUSE_MILLIS = 10;
 
-    /** Some heartbeats of Raft: the passive site hears with the next one what is committed. */
+    /** A few Raft heartbeats, since the passive site learns of a commit with the next one. */
     private static final long SETTLE_MILLIS = 600;
 
-    /** Beyond the silence that degrades, for the entry that says so to be committed. */
+    /** Added to the degrade timeout, to leave time for committing the change to ASYNC. */
     private static final Duration AFTER_DEGRADE = Duration.ofSeconds(10);
 
-    /** Below the patience of whoever asks over REST. */
+    /** Shorter than the REST caller's timeout. */
     private static final Duration MOST = Duration.ofSeconds(25);
 
-    /** What became of writes, for the metrics. */
+    /** The outcome of a write, for metrics. */
     public enum Outcome {
         PROTECTED,
         UNPROTECTED,
@@ -44,7 +44,7 @@ public final class WriteAckWaiter {
         REFUSED
     }
 
-    /** What the waiting needs to know. */
+    /** The waiter's view of the leader. */
     public interface Leader {
         /** Newest index that a quorum of each site has acknowledged in this lineage; -1 for none. */
         long protectedIndex();
@@ -52,7 +52,7 @@ public final class WriteAckWaiter {
         /** Newest entry applied here. */
         long appliedIndex();
 
-        /** How this node stands to this lineage. */
+        /** Returns this node's leadership status in a lineage. */
         WriteAckRules.Lead lead(UUID lineage);
 
         ReplicationState replication();
@@ -73,7 +73,7 @@ public final class WriteAckWaiter {
     private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
     private final Map<Outcome, LongAdder> counts = new EnumMap<>(Outcome.class);
 
-    /** One write that waits; no two are the same. */
+    /** A write in progress, compared by identity. */
     private static final class Waiting {
         final long sinceNanos;
 
@@ -99,12 +99,12 @@ public final class WriteAckWaiter {
         }
     }
 
-    /** How many writes have ended so since this process began. */
+    /** Returns how many writes have had this outcome since the process started. */
     public long count(Outcome outcome) {
         return java.util.Objects.requireNonNull(counts.get(outcome)).sum();
     }
 
-    /** Whether the other site is away: no acknowledgement of it is to be expected. */
+    /** Whether replication is asynchronous, so that no acknowledgement can be expected. */
     public boolean isAway() {
         return switch (leader.replication()) {
             case ASYNC, ASYNC_WAIT -> true;
@@ -112,16 +112,16 @@ public final class WriteAckWaiter {
         };
     }
 
-    /** Whether some write has waited so long that the other site cannot be called in time. */
+    /** Whether any write has waited longer than the threshold for the other site. */
     public boolean isOverdue(Duration inTime) {
         long now = leader.nanoTime();
         return waiting.stream().anyMatch(w -> now - w.sinceNanos > inTime.toNanos());
     }
 
     /**
-     * Refuses what could not be PROTECTED now, where the cluster's policy asks for that.
+     * Refuses a write that cannot become PROTECTED now, if the ack policy requires that.
      *
-     * @param what the write, as in {@code the write}
+     * @param subject names the write in the error message
      */
     public void require(String what) {
         ClusterState state = leader.state();
@@ -150,10 +150,10 @@ public final class WriteAckWaiter {
     }
 
     /**
-     * Waits until it is certain how safe a write is.
+     * Waits until a write's protection level is known.
      *
-     * @param binds whether the cluster's policy binds it; what deals with the loss of a site it does not
-     * @throws ApiException UNKNOWN when it may be lost, and the policy does not let it be acknowledged so
+     * @param policyApplies whether the ack policy applies; false for writes that handle the loss of a site
+     * @throws ApiException UNKNOWN if the write may be lost, and the policy forbids acknowledging it
      */
     public <T> Saved<T> saved(UUID lineage, long index, boolean binds, T result) {
         Waiting ticket = new Waiting(leader.nanoTime());
@@ -215,7 +215,7 @@ public final class WriteAckWaiter {
         }
     }
 
-    /** When the oldest write was made that is alone still; {@code otherwise} for none. */
+    /** Returns the time of the oldest write that is still unprotected, but at most {@code defaultMicros}. */
     private synchronized long aloneSince(long otherwise) {
         Alone known = alone;
         if (known == null) {
@@ -252,12 +252,12 @@ public final class WriteAckWaiter {
                 null);
     }
 
-    /** What a loss of the active site would cost now, whatever that is. */
+    /** Returns what would be lost if the active site failed now. */
     public RpoAtRisk atRisk() {
         return atRisk(leader.appliedIndex());
     }
 
-    /** The same of what stands in the log now: in SYNC, what is on its way gets a moment to arrive. */
+    /** Like {@link #atRisk()}, but in SYNC first waits briefly for entries in flight. */
     public RpoAtRisk settled() {
         long applied = leader.appliedIndex();
         try {
@@ -281,7 +281,7 @@ public final class WriteAckWaiter {
                 Moment.of(aloneSince(risk.since().micros())), risk.changes(), risk.bytes());
     }
 
-    /** Pure: as {@link RpoAtRisk} says. */
+    /** Computes the {@link RpoAtRisk} of a cluster state. Pure. */
     public static RpoAtRisk atRisk(
             ClusterState state, long protectedIndex, long applied, long nowMicros) {
         ReplicationStatus repl = state.repl();

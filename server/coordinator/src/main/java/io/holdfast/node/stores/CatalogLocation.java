@@ -19,12 +19,12 @@ import java.util.Optional;
 public final class CatalogLocation {
     private CatalogLocation() {}
 
-    /** The folder of its embedded database. */
+    /** Returns the folder of a node's embedded catalog database. */
     public static Path folder(NodeConfig node) {
         return node.data().resolve("catalog");
     }
 
-    /** Opens its database; an embedded one that does not open is told with what to do. */
+    /** Opens a node's catalog database. If an embedded one fails to open, the error says how to rebuild it. */
     public static CatalogDatabase open(NodeConfig node) throws IOException {
         CatalogDatabaseConfig database = database(node);
         try {
@@ -40,7 +40,7 @@ public final class CatalogLocation {
         }
     }
 
-    /** Writes into the {@code node.yml} of a node without a catalog that it serves this one; a text that would not load is not kept. */
+    /** Adds a catalog to the {@code node.yml} of a node that has none. The file is changed only if the result loads. */
     public static void assign(NodeConfig node, String name, int port)
             throws IOException, ConfigException {
         Path file = node.file().toRealPath();
@@ -58,10 +58,11 @@ public final class CatalogLocation {
         DurableFile.write(file, text);
     }
 
-    /** Its database, ready to be opened: the embedded one, unless {@code node.yml} names another. */
+    /** Returns the configuration of a node's catalog database: embedded, unless {@code node.yml} names a server. */
     public static CatalogDatabaseConfig database(NodeConfig node) throws IOException {
         Path home = Files.createDirectories(folder(node));
-        // Where SQLite's driver unpacks its native part: the system's folder may forbid programs.
+        // SQLite's driver unpacks its native library here, because the system's temporary folder
+        // may be mounted noexec.
         System.setProperty("org.sqlite.tmpdir", home.toString());
         Optional<NodeConfig.MariaDb> mariaDb = node.catalog().flatMap(NodeConfig.Catalog::mariaDb);
         return mariaDb.isEmpty()

@@ -21,7 +21,7 @@ final class CatalogPruner {
     private final Supplier<ClusterState> record;
     private final NodeRpcClients peers;
 
-    /** Forgotten pieces that had no expiry in the cluster state any more when they were looked at last. */
+    /** The tombstoned pieces that had no expiry left in the cluster state at the previous sweep. */
     private Set<UUID> over = Set.of();
 
     CatalogPruner(Supplier<ClusterState> record, NodeRpcClients peers) {
@@ -29,13 +29,12 @@ final class CatalogPruner {
         this.peers = peers;
     }
 
-    /** A database, and how far it was just now. */
+    /** A catalog database and its current status. */
     private record Seen(CatalogClient client, CatalogStatus status) {}
 
     /**
-     * One sweep of all databases of both sites. Each is asked first what is forgotten, and the cluster state after, so that an
-     * expiry which is in progress is seen; and a piece goes only when the sweep before had found the same, because a leader that
-     * was replaced just now does not know the newest expiries.
+     * Sweeps all databases of both sites. Tombstones are read before the cluster state, so that an expiry in progress is seen.
+     * A piece is pruned only if the previous sweep found it too, because a deposed leader may not know the newest expiries.
      */
     void run(StateQueries lookup) throws RemoteException {
         List<Seen> local = seen(lookup, Site.LOCAL);
@@ -69,7 +68,10 @@ final class CatalogPruner {
         }
     }
 
-    /** How much of an outbox a database needs no more: what it has set aside is offered again. */
+    /**
+     * Returns the outbox sequence number up to which a database needs no entries. Entries that it has set aside are still
+     * needed.
+     */
     private static long appliedBy(CatalogStatus status, UUID origin) {
         return status.aside().stream()
                 .filter(a -> a.origin().equals(origin) && a.seq() > 0)

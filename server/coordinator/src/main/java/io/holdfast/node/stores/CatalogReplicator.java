@@ -39,21 +39,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates outbox entries between the catalogs of the two sites, in both directions: the active site's rows to the other one, and
- * what a returned site recorded before it was fenced to the active one. The receiver applies each entry exactly once, and not
- * before the piece is durable at its own site. One that cannot be applied when later ones can is set aside there, and offered again
- * every {@link #RETRY}. Runs on the active leader; cost of an idle round: one status call for each catalog and site.
+ * Replicates outbox entries between the catalogs of the two sites, in both directions: the active site's rows to the passive
+ * site, and back the rows that a returned site recorded before it was fenced. The receiver applies each entry exactly once, and
+ * not before the piece is durable at its own site. An entry that would block later ones is deferred there, and offered again
+ * every {@link #RETRY_INTERVAL}. Runs on the active leader; an idle round costs one status call per catalog and site.
  *
- * <p>A database that is new gets what the other site's one lists, before it follows that outbox; where no other site answers, what
- * the cluster state still knows. Where several local catalogs are one at DR, each gets its own clients' rows. Periodically,
- * {@link CatalogPruner} deletes what nobody needs any more.
+ * <p>A new database gets a full copy of the other site's before it follows that outbox; if the other site is unreachable, it
+ * gets the rows in the cluster state. Where several local catalogs share one at DR, each gets only its own clients' rows.
+ * {@link CatalogPruner} periodically deletes obsolete rows and entries.
  */
 public final class CatalogReplicator {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogReplicator.class);
     private static final int BATCH = 500;
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    /** Between two copies into a database whose site has not all the pieces yet. */
+    /** The time between full copies into a database whose site still lacks some pieces. */
     private static final Duration COPY = Duration.ofSeconds(15);
 
     private final Supplier<ClusterState> record;
@@ -62,16 +62,16 @@ public final class CatalogReplicator {
     private final Map<Object, Long> done = new ConcurrentHashMap<>();
     private final Map<Link, List<String>> aside = new ConcurrentHashMap<>();
 
-    /** How far the entries behind those that are told to be aside were offered again: a batch each time, round and round. */
+    /** A catalog reports only its first deferred entries. This cursor cycles through the later ones, one batch per retry. */
     private final Map<Link, Long> offered = new ConcurrentHashMap<>();
 
-    /** The revoked clients of which a database may still lack rows that its copy has left out. */
+    /** The revoked clients whose rows a full copy may have skipped. */
     private final Map<Link, Set<UUID>> leftOut = new ConcurrentHashMap<>();
 
     private final CatalogPruner sweep;
     private final Timing timing;
 
-    /** @param record its newest state here; while this node leads, with all that any leader before had written */
+    /** @param clusterState the newest local state, which on the leader includes all writes of earlier leaders */
     public CatalogReplicator(Supplier<ClusterState> record, NodeRpcClients peers, Timing timing) {
         this.record = record;
         this.peers = peers;
@@ -90,7 +90,7 @@ public final class CatalogReplicator {
         }
     }
 
-    /** A database has not even said how it is. */
+    /** Thrown when a database does not respond to a status call. */
     private static final class Silent extends Exception {
         private final End end;
 
@@ -100,10 +100,14 @@ public final class CatalogReplicator {
         }
     }
 
-    /** From a database to another; several may follow one. */
+    /** A replication path between two databases. One source may have several targets. */
     private record Link(UUID origin, Endpoint to) {}
 
-    /** One round. @return true when every catalog has everything of its counterpart */
+    /**
+     * Replicates all pending entries.
+     *
+     * @return whether every catalog is in sync with its counterpart
+     */
     public boolean round() {
         StateQueries lookup = StateQueries.in(record.get());
         Site own = lookup.state().epoch().site();
@@ -120,7 +124,7 @@ public final class CatalogReplicator {
                             catalogs.size() == 1 ? Optional.empty() : Optional.of(catalog.name());
                     if (!lookup.state()
                             .unprotectedPieces()
-                            .isEmpty()) { // the other site may never have heard of these
+                            .isEmpty()) { // the other site may not have these rows
                         remember(lookup, here.get());
                     }
                     level &= carry(here.get(), there.get(), only);
@@ -159,7 +163,11 @@ public final class CatalogReplicator {
                 .map(endpoint -> new End(peers.catalog(endpoint), endpoint, site));
     }
 
-    /** @param only rows of this catalog alone belong to the local site's end; empty: all */
+    /**
+     * Replicates in one direction, and returns whether the target is in sync.
+     *
+     * @param originFilter if present, a target at the local site gets only the rows of this catalog
+     */
     private boolean carry(End from, End to, Optional<String> only) throws RemoteException, Silent {
         Optional<String> wanted = only.filter(_ -> to.site() == Site.LOCAL);
         CatalogStatus source = from.status();
@@ -176,8 +184,8 @@ public final class CatalogReplicator {
                 }
             }
             if (waiting.size() >= CatalogStatus.MOST_ASIDE && waiting.getLast().seq() > 0) {
-                // There may be more, and the first ones may be a stolen client's, which wait for
-                // ever.
+                // There may be more deferred entries, behind a compromised client's that never
+                // become applicable.
                 long after = Math.max(waiting.getLast().seq(), offered.getOrDefault(way, 0L));
                 int entries = Math.clamp(applied - after, 0, BATCH);
                 if (entries > 0) {
@@ -222,8 +230,8 @@ public final class CatalogReplicator {
     }
 
     /**
-     * Whether a database has a row of its own for each of these that is {@link ReplicationWaitRules}. No waiting makes two rows of one piece
-     * agree, and a client can bring them about: they are told, and keep nobody else from SYNC.
+     * Whether the target has a row for each deferred piece that {@link ReplicationWaitRules} waits for. A conflicting row
+     * counts: waiting cannot resolve it and a client can cause it, so it is reported but does not prevent SYNC.
      */
     private boolean listsAwaited(End from, End to, List<CatalogStatus.DeferredChange> rows)
             throws RemoteException {
@@ -232,7 +240,7 @@ public final class CatalogReplicator {
         }
         ClusterState state = record.get();
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
-        // What the record tells needs no call.
+        // Saves calls for the pieces that the cluster state already excludes.
         Set<UUID> givenUp =
                 piecesOf(
                         state.unprotectedPieces().stream()
@@ -251,7 +259,7 @@ public final class CatalogReplicator {
         return true;
     }
 
-    /** Whether a page is the end of its outbox, and has only rows that are not awaited: no later entry passes them over. */
+    /** Whether a page ends its outbox and has only rows that are not awaited. No later entry will cause them to be deferred. */
     private boolean isGivenUp(List<OutboxEntry> page, CatalogStatus source, Site at) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(record.get());
         return page.getLast().seq() >= source.lastSeq()
@@ -267,7 +275,7 @@ public final class CatalogReplicator {
                 .collect(Collectors.toSet());
     }
 
-    /** The entries as a catalog gets them that has only the rows of its own clients. */
+    /** Replaces the rows of other catalogs with placeholders. */
     private static List<OutboxEntry> ownRows(Optional<String> catalog, List<OutboxEntry> entries) {
         if (catalog.isEmpty()) {
             return entries;
@@ -291,8 +299,8 @@ public final class CatalogReplicator {
     }
 
     /**
-     * No outbox brings the rows that a copy has left out, and a new leader does not know which they are: it offers all rows of
-     * each revoked client, until none of them waits.
+     * Offers all rows of each revoked client until none is pending. The outbox does not deliver rows that a full copy skipped,
+     * and a new leader does not know which those are.
      */
     private void copyLeftOut(End from, End to, Link way, Optional<String> only)
             throws RemoteException {
@@ -316,7 +324,11 @@ public final class CatalogReplicator {
         leftOut.put(way, still);
     }
 
-    /** Gives a database all that another one lists, and is {@link ReplicationWaitRules}. @return whether it has it now */
+    /**
+     * Copies all rows to a new database.
+     *
+     * @return whether it now has all that {@link ReplicationWaitRules} waits for
+     */
     private boolean copy(End from, End to, CatalogStatus source, Optional<String> only)
             throws RemoteException {
         if (!isDue(List.of("copy", source.database(), to.endpoint()), COPY)) {
@@ -359,7 +371,7 @@ public final class CatalogReplicator {
         return waiting == 0;
     }
 
-    /** A new database gets the rows that the cluster state knows, and the rest from the other site. */
+    /** Fills an empty database with the rows in the cluster state. The rest comes from the other site. */
     private void remember(StateQueries lookup, End here) {
         Set<String> own =
                 lookup.catalogs().stream()
@@ -407,7 +419,7 @@ public final class CatalogReplicator {
         return true;
     }
 
-    /** A large backup that smaller ones have overtaken on the line needs nobody. */
+    /** Omits backups that are still being replicated: a large one that smaller ones have overtaken is not a problem. */
     private void note(Link way, List<CatalogStatus.DeferredChange> waiting) {
         Set<UUID> underWay =
                 waiting.isEmpty() ? Set.of() : piecesOf(record.get().unprotectedPieces());
@@ -430,7 +442,7 @@ public final class CatalogReplicator {
         return outages.facts().stream().map(Fact.Unanswered::endpoint).collect(Collectors.toSet());
     }
 
-    /** Rows that could not be applied at the other end, in words; of the newest round here. */
+    /** Describes the rows that the receiving catalogs had deferred in the latest round. */
     public List<String> setAside() {
         return aside.values().stream().flatMap(List::stream).sorted().toList();
     }

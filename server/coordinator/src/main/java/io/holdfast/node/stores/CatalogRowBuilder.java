@@ -41,29 +41,28 @@ public final class CatalogRowBuilder {
     private String firstTwin = "";
     private long twins;
 
-    /** What a PIECE frame is. */
+    /** How a PIECE frame relates to the cluster state. */
     public enum Kind {
         /** A backup that the cluster state knows, or knew. */
         RECORDED,
-        /** A backup whose job the cluster state has as running. */
+        /** A backup whose job is still open in the cluster state. */
         RUNNING,
-        /** A backup of whose job the cluster state never heard: it is newer. */
+        /** A backup that is newer than the cluster state, which never had its job. */
         UNKNOWN,
-        /** A further whole piece of a job, of which the cluster state does not say which one it has reported. The first has the row. */
+        /** A second complete piece of a job whose reported piece is unknown. The first piece gets the row. */
         TWIN,
-        /** No backup: a part, or what a job left and did not report. */
+        /** Not a backup: a partial piece, or one that its job did not report. */
         LEFT_BEHIND
     }
 
-    /** A frame, what it is, and its row. */
+    /** A classified frame and its row. */
     public record Found(PieceHeader header, Kind kind, CatalogRow row) {}
 
-    /** By this record. */
     public CatalogRowBuilder(ClusterState state) {
         this.state = state;
     }
 
-    /** Shows a frame before the first {@link #next}. Of the frames shown, only a WAL job's last one becomes a new backup. */
+    /** Pre-scans a frame before the first {@link #next}, so that only a WAL job's last frame becomes a new backup. */
     public void preview(PieceHeader header) {
         boolean mayCount =
                 WalCheckpoints.isCheckpoint(header)
@@ -75,7 +74,7 @@ public final class CatalogRowBuilder {
         }
     }
 
-    /** The next frame, in the order of the store. */
+    /** Classifies a frame and builds its row. Frames must be passed in store order. */
     public Found next(PieceHeader header) {
         ChunkId id = header.id();
         // An adopted checkpoint of WAL has a job of its own.
@@ -119,7 +118,7 @@ public final class CatalogRowBuilder {
         return new Found(header, kind, new CatalogRow(row, id));
     }
 
-    /** A sentence about the {@linkplain Kind#TWIN twins} so far; empty when there was none. */
+    /** Returns a warning if any {@linkplain Kind#TWIN duplicate pieces} have been seen. */
     public Optional<String> twins() {
         return twins == 0
                 ? Optional.empty()
@@ -145,7 +144,7 @@ public final class CatalogRowBuilder {
                 : Kind.LEFT_BEHIND;
     }
 
-    /** The rows that the cluster state has of pieces whose frames did not come. */
+    /** Returns the cluster state's rows for pieces whose frames were not found. */
     public List<CatalogRow> absent() {
         Set<UUID> lost = state.lostPieces();
         return state.jobs().stream()
@@ -162,7 +161,7 @@ public final class CatalogRowBuilder {
                 .toList();
     }
 
-    /** The job of a listed piece, as the cluster state should have it: complete, and not protected. Empty without its id or its client. */
+    /** Reconstructs a catalog row's job as complete and unprotected. Empty if its job id or its client is unknown. */
     public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow listed, String message) {
         CatalogRecord row = listed.record();
         Optional<UUID> id = StateQueries.uuid(row.optional().getOrDefault("job", ""));
@@ -206,7 +205,7 @@ public final class CatalogRowBuilder {
         }
     }
 
-    /** How many files a row tells of; 0 where that is no number: an agent may have written anything. */
+    /** Returns a row's file count; 0 if the field, which an agent wrote, is not a number. */
     public static long files(CatalogRecord row) {
         String said = row.optional().getOrDefault(FILES, "");
         return said.matches("[0-9]{1,18}") ? AgentReportTruncator.count(Long.parseLong(said)) : 0;

@@ -26,10 +26,10 @@ public final class DiskSpaceMonitor {
     private static final Duration EVERY = Duration.ofHours(1);
     private static final int LOOKS = 7 * 24;
 
-    /** A night's backups say nothing of the next days; a whole day does. */
+    /** A forecast needs a whole day, because growth during the nightly backups is not representative. */
     private static final Duration ENOUGH = Duration.ofDays(1);
 
-    /** Every other node asks repeatedly. */
+    /** Results are cached, because every other node polls for them. */
     private static final Duration FRESH = Duration.ofSeconds(2);
 
     private final Map<Path, Deque<Sample>> folders = new LinkedHashMap<>();
@@ -43,9 +43,7 @@ public final class DiskSpaceMonitor {
 
     record Sample(long micros, long freeBytes) {}
 
-    /**
-     * @param folders of the node; two on one disk are one
-     */
+    /** @param folders the node's folders; those on the same disk are reported once */
     public DiskSpaceMonitor(List<Path> folders, InstantSource clock) {
         this.clock = clock;
         folders.forEach(folder -> this.folders.put(folder, new ArrayDeque<>()));
@@ -77,7 +75,7 @@ public final class DiskSpaceMonitor {
                     disks.add(new Disk(folder.toString(), free, store.getTotalSpace(), full));
                 }
             } catch (IOException e) {
-                // A folder that cannot be looked at has taken the node down already.
+                // Ignored: an inaccessible folder has already stopped the node.
             }
         });
         looked = now;
@@ -85,14 +83,14 @@ public final class DiskSpaceMonitor {
         return newest;
     }
 
-    /** That one of a {@link #look} which one of the folders is on. */
+    /** Returns the disk that holds one of the monitored folders. */
     public synchronized Optional<Disk> diskOf(Path folder) {
         return look().stream()
                 .filter(disk -> disk.folder().equals(named.getOrDefault(folder, folder).toString()))
                 .findFirst();
     }
 
-    /** When a disk is full if it goes on like that; 0 when nobody can tell, or never. */
+    /** Extrapolates when a disk will be full; 0 if unknown or never. */
     static long fullMicros(Sample first, Sample newest) {
         long elapsed = newest.micros() - first.micros();
         long used = first.freeBytes() - newest.freeBytes();
@@ -100,7 +98,7 @@ public final class DiskSpaceMonitor {
             return 0;
         }
         double left = (double) newest.freeBytes() / used * elapsed;
-        // Beyond that it is not worth a word.
+        // More than ten years counts as never.
         return left > Duration.ofDays(3650).toMillis() * 1000.0
                 ? 0
                 : newest.micros() + Math.round(left);

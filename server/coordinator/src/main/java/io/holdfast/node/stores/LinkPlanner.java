@@ -40,7 +40,7 @@ final class LinkPlanner {
         return link.rateAt(now).map(rate -> rate / senders).orElse(FrameShipper.NO_LIMIT);
     }
 
-    /** @param stores of the sending site, by their addresses; empty for one that does not say */
+    /** @param stores the reports of the sending site's stores, by address; empty for a store that does not report */
     static LinkView view(
             LinkResource link, Site to, Instant now, Map<String, Optional<ShipFlow>> stores) {
         Long limit = link.rateAt(now).orElse(null);
@@ -83,7 +83,7 @@ final class LinkPlanner {
 
     private record Unknown(String why) implements Estimate {}
 
-    /** Follows the limits through office hours and nights. */
+    /** Estimates when the backlog will have been sent, applying the rate limits of office hours and nights in turn. */
     private static Estimate estimate(
             LinkResource link, Instant now, List<ShipFlow> behind, long backlog) {
         if (!behind.stream().allMatch(ShipFlow::moving)) {

@@ -34,12 +34,12 @@ final class PieceStatusLookup {
                     .expireAfterWrite(Duration.ofMinutes(1))
                     .build();
 
-    /** @param rows asks the catalogs for a piece */
+    /** @param catalogLookup queries the catalogs for a piece */
     PieceStatusLookup(Function<UUID, CatalogResponses<CatalogPiece>> rows) {
         this.rows = rows;
     }
 
-    /** Of a job that the cluster state knows, only the piece that it has reported stays wanted. */
+    /** The pieces of a job in the cluster state need no catalog lookup: that job decides which of them is kept. */
     PieceStatus on(ClusterState state, PieceHeader piece) {
         if (state.job(piece.job()).isPresent()) {
             return PieceStatus.VOUCHED;
@@ -52,7 +52,7 @@ final class PieceStatusLookup {
         return word;
     }
 
-    /** A job can commit many PIECE frames of one piece; a row names one. */
+    /** Compares headers, because a job can commit many PIECE frames for one piece, and its row names only one. */
     static PieceStatus of(CatalogResponses<CatalogPiece> asked, ChunkId header) {
         if (asked.found().stream().anyMatch(one -> one.row().header().equals(header))) {
             return PieceStatus.VOUCHED;
@@ -67,7 +67,7 @@ final class PieceStatusLookup {
                 .test(piece.record().client(), piece.record().backupTimeMicros());
     }
 
-    /** See {@link StorageClusterStateView#unendable}. */
+    /** Returns the pieces of revoked clients that a lock or a hold keeps from expiring. */
     Set<ChunkId> unendable(ClusterState state, Instant now) {
         BiPredicate<UUID, Long> since = revoked.of(state, ClusterState::revokedSince);
         return state.jobs().stream()

@@ -75,19 +75,19 @@ public final class PoolMemberRunner
     private volatile Over over =
             new Over(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobPieces.NONE));
 
-    /** The pool, as one list of all pools has it. */
+    /** Caches this store's pool for one list of all pools. */
     private record Assignment(List<PoolResource> all, Optional<PoolResource> own) {}
 
-    /** What has ended, as one state says in one minute. */
+    /** Caches the expired and leftover pieces for one cluster state and one minute. */
     private record Over(ClusterState state, long minute, Ended ended) {}
 
     /**
-     * @param own where the store is served
-     * @param tls of role storage
-     * @param far the other site's store or pool
-     * @param rows asks the catalogs for a piece
-     * @param booting whether its node has yet to find out where it stands
-     * @param work a folder for the grid
+     * @param endpoint this store's address
+     * @param tls the credentials of the storage role
+     * @param otherSiteStore the other site's store or pool
+     * @param catalogLookup queries the catalogs for a piece
+     * @param booting whether the node has yet to determine its role
+     * @param workDir the grid's working folder
      */
     public PoolMemberRunner(
             FolderChunkStore store,
@@ -142,19 +142,19 @@ public final class PoolMemberRunner
         return rebalancer;
     }
 
-    /** Lets a storage commit with the other members; before it is served. */
+    /** Lets a storage service commit together with the other members. Call before it starts serving. */
     public void serves(StorageService storage) {
         storage.joins(this);
         writers = storage::writers;
         budgets = client -> storage.budgets().of(client.toString());
     }
 
-    /** Joins the grid, if the cluster state has a pool for it by now. */
+    /** Joins the grid if the cluster state now assigns this store to a pool. */
     public void follow(IdleBackoff backoff) {
         grid.follow(() -> backoff.isCalm() ? CALM : BUSY);
     }
 
-    /** The same, with what keeps the pool's members from sweeping. */
+    /** Returns the local GC status plus the rebalancer's reasons not to sweep. */
     public GcService.Local pinned(GcService.Local here) {
         Set<String> pins = new TreeSet<>(here.pins());
         pins.addAll(rebalancer.pins());
@@ -162,7 +162,7 @@ public final class PoolMemberRunner
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // asked for each frame of a walk
+    @SuppressWarnings("ReferenceEquality") // hot path: called for every frame of a manifest walk
     public Optional<PoolResource> pool() {
         ClusterState state = record.get();
         List<PoolResource> all = PoolQueries.of(state);
@@ -198,7 +198,7 @@ public final class PoolMemberRunner
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // the same state, not one that looks like it
+    @SuppressWarnings("ReferenceEquality") // a cheap check for an unchanged state
     public Ended ended() {
         ClusterState state = record.get();
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());

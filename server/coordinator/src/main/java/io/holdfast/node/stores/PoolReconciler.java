@@ -29,20 +29,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reconciles the pools with their devices' configuration, one step in each round. It never edits a device: an evicted member stays
- * named there, and is recorded with its pool. Runs on the active leader, and keeps nothing.
+ * named there, and is recorded with its pool. Runs on the active leader, and is stateless.
  */
 public final class PoolReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(PoolReconciler.class);
 
-    /** Asks the members of a pool how far they are. */
+    /** Queries the rebalancing status of a pool's members. */
     public interface Census {
-        /** By node; without those that do not answer. Blocks. */
+        /** Returns the status of each reachable member, by node. Blocks. */
         Map<String, PoolSyncStatus> ask(PoolResource pool) throws IOException;
     }
 
     /** Finds a pool's absent members. */
     public interface Absences {
-        /** As they are to be recorded from now on, among those that the device names. Blocks. */
+        /** Returns the absences to record among the device's configured members. Blocks. */
         List<AbsentMember> of(
                 StateQueries lookup,
                 DeviceResource device,
@@ -64,13 +64,16 @@ public final class PoolReconciler {
         this.census = census;
     }
 
-    /** With Ignite's affinity function, which is loaded when a pool first changes, and the members' grid. */
+    /**
+     * Creates a reconciler that queries the members' grid, and places chunks with Ignite's affinity function (loaded on first
+     * use).
+     */
     public static PoolReconciler byGrid(
             RaftClusterStateStore log, NodeRpcClients peers, Absences absences) {
         return new PoolReconciler(
                 log,
                 PoolReconciler::place,
-                // No step is taken unless all of them answer, so any one can be asked.
+                // Any member can be queried, because no step is taken unless all respond.
                 pool -> peers.member(pool.goal().members().getFirst().endpoint()).census(),
                 absences);
     }
@@ -132,7 +135,7 @@ public final class PoolReconciler {
                 absent);
     }
 
-    /** In the place of the very version that it was made from. */
+    /** Stores a changed pool, provided that its resource still has the version in {@code state}. */
     private void write(
             ClusterState state, PoolResource before, PoolResource next, List<AbsentMember> absent) {
         if (next.equals(before) && absent.equals(PoolQueries.absent(state, before))) {

@@ -35,7 +35,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * The copy of the cluster state in a store's file {@code RECORD}; {@code RECORD.before} is the previous copy. It is sealed with the
- * cluster's key, so a store's disk alone tells nothing of it, and cannot change it. Big-endian:
+ * cluster's key, so access to the disk does not allow reading or forging it. Big-endian:
  *
  * <pre>
  * 4 bytes "HFR1"   32 bytes salt   AES-256-GCM with nonce 0 under HMAC-SHA-256(S, these 36 bytes) of:
@@ -45,10 +45,10 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>S is the scalar of the cluster's private key, signed and in the fewest bytes: 33 for about half of all clusters. There is no
  * associated data. {@code written} is in milliseconds, and the texts are in modified UTF-8. See {@code standard/KEYS.md}.
  *
- * @param node that wrote it
+ * @param node the node that wrote the file
  * @param written when, by that node's clock; whole milliseconds
  * @param promise the highest epoch that the node accepted then
- * @param settings the sections of its {@code node.yml} that hold on any machine
+ * @param settings the sections of its {@code node.yml} that are machine-independent
  * @param tail the cluster state
  */
 public record StateBackupFile(
@@ -58,7 +58,7 @@ public record StateBackupFile(
     private static final int TAG_BYTES = 16;
     private static final String BEFORE = FolderChunkStore.RECORD + ".before";
 
-    /** The file's bytes. */
+    /** Serializes and encrypts this copy. */
     public byte[] seal(PrivateKey clusterKey, SecureRandom random) throws IOException {
         ByteArrayOutputStream fields = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(fields);
@@ -88,9 +88,9 @@ public record StateBackupFile(
     }
 
     /**
-     * Reads what {@link #seal} made.
+     * Decrypts and parses the output of {@link #seal}.
      *
-     * @throws IOException when it is none, was changed, or is another cluster's
+     * @throws IOException if it is malformed, was modified, or belongs to another cluster
      */
     public static StateBackupFile open(byte[] file, PrivateKey clusterKey) throws IOException {
         if (file.length < HEAD_BYTES + TAG_BYTES
@@ -123,7 +123,7 @@ public record StateBackupFile(
 
     private static Cipher cipher(int mode, PrivateKey clusterKey, byte[] file)
             throws GeneralSecurityException {
-        // The number, not its encoding, which another JDK may write otherwise.
+        // Use the scalar, because the key's encoding may differ between JDKs.
         byte[] secret =
                 clusterKey instanceof ECPrivateKey ec
                         ? ec.getS().toByteArray()
@@ -139,9 +139,9 @@ public record StateBackupFile(
     }
 
     /**
-     * The newest copy in a store's folder that can be read; empty when there is none.
+     * Returns the newest readable copy in a store's folder.
      *
-     * @param unread notified of each file that cannot be, in a sentence
+     * @param onUnreadable receives a message for each file that cannot be read
      */
     public static Optional<StateBackupFile> read(
             Path store, PrivateKey clusterKey, Consumer<String> unread) {
@@ -153,7 +153,7 @@ public record StateBackupFile(
                 }
                 return Optional.of(open(Files.readAllBytes(file), clusterKey));
             } catch (NoSuchFileException e) {
-                // Never written, or just now becoming the one before.
+                // Never written, or being rotated right now.
             } catch (IOException e) {
                 unread.accept(
                         "The saved cluster state " + file + " cannot be read: " + ErrorText.of(e));
@@ -162,15 +162,15 @@ public record StateBackupFile(
         return Optional.empty();
     }
 
-    /** Where the copies in a store are, the newest first. */
+    /** Returns the paths of a store's copies, newest first. */
     static List<Path> files(Path store) {
         return List.of(store.resolve(FolderChunkStore.RECORD), store.resolve(BEFORE));
     }
 
     /**
-     * Makes this the newest copy in a store's folder, durably. Where that fails, the one before stays.
+     * Durably writes this as a store's newest copy. On failure the previous copy remains.
      *
-     * @return its bytes
+     * @return the file's size in bytes
      */
     public int write(Path store, PrivateKey clusterKey, SecureRandom random) throws IOException {
         byte[] bytes = seal(clusterKey, random);

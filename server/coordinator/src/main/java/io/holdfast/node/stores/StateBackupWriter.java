@@ -61,11 +61,15 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
     /** Where the cluster state comes from. */
     @FunctionalInterface
     public interface StateSource {
-        /** All that this node has of it. @throws SubmitException.Unavailable while it has no lineage */
+        /**
+         * Returns this node's state and log.
+         *
+         * @throws SubmitException.Unavailable while no lineage is open
+         */
         LogTail tail() throws IOException;
     }
 
-    /** How far a record has come. */
+    /** A position in a lineage's log. */
     private record Position(UUID lineage, long term, long index) {
         static Position of(LogTail tail) {
             return new Position(tail.lineage(), tail.lastTerm(), tail.lastIndex());
@@ -92,7 +96,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         this.clock = clock;
     }
 
-    /** Begins, on a thread of its own. */
+    /** Starts the writer thread. */
     public void start() {
         Thread.ofVirtual().name("record-copy").start(this::run);
     }
@@ -103,7 +107,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         changes.release();
     }
 
-    /** That the newest copy was not written, while it is so. */
+    /** Returns the failure of the last write, if it failed. */
     public List<Fact> facts() {
         return facts;
     }
@@ -122,9 +126,9 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
     }
 
     /**
-     * Writes a copy, unless the store's is as new: a member that catches up knows less for a while.
+     * Writes a copy unless the stored one is at least as new, as it can be while this member catches up.
      *
-     * @return the pause before the next
+     * @return the pause before the next write
      */
     synchronized Duration copy() {
         if (closed.getCount() == 0) {
@@ -146,7 +150,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
             facts = List.of();
             return Duration.ofMillis(Math.max(PAUSE.toMillis(), bytes / BYTES_A_MILLI));
         } catch (SubmitException.Unavailable e) {
-            return PAUSE; // between two lineages: the next one brings entries
+            return PAUSE; // between lineages; the next one's entries trigger a write
         } catch (IOException | RuntimeException e) {
             if (facts.isEmpty()) {
                 LOG.error(
@@ -160,7 +164,10 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         }
     }
 
-    /** Copies that do not open are kept under other names: they may be all that is left of another cluster. */
+    /**
+     * Returns the stored copy's position. If no copy is readable, renames them: they may be all that is left of another
+     * cluster.
+     */
     private Optional<Position> inStore() throws IOException {
         if (!looked) {
             copied =
@@ -176,7 +183,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         return copied;
     }
 
-    /** Writes what has changed since the last copy, and ends. */
+    /** Writes a final copy if anything has changed, and stops. */
     @Override
     public synchronized void close() {
         var _ = copy();

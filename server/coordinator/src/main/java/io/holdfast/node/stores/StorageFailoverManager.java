@@ -76,7 +76,7 @@ public final class StorageFailoverManager {
                                 .anyMatch(e -> e.job().filter(lost::contains).isPresent());
     }
 
-    // ---------------------------------------------------------------- away
+    // Failover
 
     public StorageView failover(Requests.StorageMove request) {
         StateQueries lookup = StateQueries.in(log.state());
@@ -116,10 +116,10 @@ public final class StorageFailoverManager {
     }
 
     /**
-     * What goes with a storage of the active site unless the other store has it, by job: the pieces that are
-     * not protected, and those that the active site alone keeps.
+     * Returns, by job, the pieces that are lost with a storage of the active site unless the other store has them: unprotected
+     * pieces, and those that only the active site keeps.
      *
-     * @param located where a piece was stored
+     * @param locator returns where a piece was stored
      */
     static Map<UUID, ChunkId> atStake(
             ClusterState state,
@@ -136,7 +136,7 @@ public final class StorageFailoverManager {
         return atStake;
     }
 
-    /** Where the pieces that one site keeps were stored: of a job that is forgotten the catalogs know it. */
+    /** Returns a lookup of where an expired piece was stored. Queries the catalogs if a job has been dropped. */
     private Function<ExpiredPiece, Optional<String>> located(StateQueries lookup) {
         ClusterState state = lookup.state();
         boolean forgotten =
@@ -155,12 +155,12 @@ public final class StorageFailoverManager {
                         .or(() -> Optional.ofNullable(locations.get(e.piece())));
     }
 
-    /** Those of {@link #atStake} that the other store does not have. */
+    /** Returns the jobs of {@link #piecesAtRisk} whose pieces the other store lacks. */
     private List<UUID> lostWith(StateQueries lookup, DeviceResource device, Endpoint other) {
         return among(atStake(lookup.state(), device, located(lookup)), other, false);
     }
 
-    /** Of some frames, by job, those that a store has, or those that it has not. */
+    /** Returns the jobs whose frames a store has or, if {@code present} is false, lacks. */
     private List<UUID> among(Map<UUID, ChunkId> frames, Endpoint store, boolean has) {
         Set<ChunkId> missing = missing(store, List.copyOf(frames.values()));
         return frames.entrySet().stream()
@@ -169,7 +169,7 @@ public final class StorageFailoverManager {
                 .toList();
     }
 
-    // ---------------------------------------------------------------- home
+    // Failback
 
     public StorageView failback(Requests.StorageMove request) {
         StateQueries lookup = StateQueries.in(log.state());
@@ -215,7 +215,7 @@ public final class StorageFailoverManager {
         return view(StateQueries.in(log.state()), device, true);
     }
 
-    /** That each member has a PIECE frame does not say that it has its share of the chunks. */
+    /** Checked separately, because a member that has a PIECE frame may still lack its share of the chunks. */
     private void requireShares(PoolResource pool) {
         if (pool.members().size() == 1) {
             return;
@@ -241,7 +241,7 @@ public final class StorageFailoverManager {
         }
     }
 
-    /** Of the pieces that were thought lost, those that the store has after all. */
+    /** Returns the jobs recorded as lost whose pieces the store has after all. */
     private List<UUID> found(StateQueries lookup, FailedOverStorage move, Endpoint home) {
         return among(frames(lookup.state(), move.lost()), home, true);
     }
@@ -262,7 +262,7 @@ public final class StorageFailoverManager {
         }
     }
 
-    /** A job that is forgotten counts as protected: those of a revoked client's pieces that DR never had come back, without the mark. */
+    /** Dropped jobs count as protected, so this restores, as unprotected, the jobs of a revoked client's pieces that DR lacks. */
     private void remember(List<CatalogRow> notAtDr) {
         ClusterState state = log.state();
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
@@ -280,7 +280,7 @@ public final class StorageFailoverManager {
                 .forEach(job -> log.submit(new StateCommand.PieceRecovered(job, log.lineage())));
     }
 
-    /** Which of the pieces that a store misses keep it from taking over, for display; empty when none does. */
+    /** Describes the missing pieces that block a failback; empty if there are none. */
     static Optional<String> lacks(
             ClusterState state, List<CatalogRow> wanted, Set<ChunkId> missing, Site home) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
@@ -304,7 +304,7 @@ public final class StorageFailoverManager {
         return rows.stream().map(CatalogRow::header).toList();
     }
 
-    /** The PIECE frames of some jobs, also of those that are forgotten while the expiry of their piece is not. */
+    /** Returns the PIECE frame of each job, including dropped jobs whose expiry is still recorded. */
     static Map<UUID, ChunkId> frames(ClusterState state, List<UUID> jobs) {
         Map<UUID, ChunkId> frames = new LinkedHashMap<>();
         Set<UUID> wanted = new HashSet<>(jobs);
@@ -320,7 +320,7 @@ public final class StorageFailoverManager {
         return frames;
     }
 
-    // ---------------------------------------------------------------- what is where
+    // Status
 
     private StorageView view(StateQueries lookup, DeviceResource device, boolean count) {
         Optional<FailedOverStorage> move = move(lookup, device);
@@ -362,7 +362,7 @@ public final class StorageFailoverManager {
         }
     }
 
-    /** The pieces that a storage should have: all that are catalogued there, not lost, nor expired at its site. */
+    /** Returns the pieces that a storage should have: those catalogued there that are neither lost nor expired at its site. */
     private List<CatalogRow> wanted(StateQueries lookup, DeviceResource device, Site home) {
         Set<UUID> lost = lookup.state().lostPieces();
         return rows(lookup).stream()
@@ -373,7 +373,7 @@ public final class StorageFailoverManager {
                 .toList();
     }
 
-    /** What the catalogs of the active site list. */
+    /** Returns the active catalogs' rows that have no tombstone. */
     private List<CatalogRow> rows(StateQueries lookup) {
         return CatalogResponses.pieces(peers, lookup).whole().stream()
                 .filter(p -> p.forgotten().isEmpty())
@@ -389,7 +389,7 @@ public final class StorageFailoverManager {
         return Identifier.parse(location).endpoint().equals(device.storage());
     }
 
-    /** Those of some frames that a store does not hold durably. */
+    /** Returns the frames among {@code ids} that a store does not hold durably. */
     private Set<ChunkId> missing(Endpoint endpoint, List<ChunkId> ids) {
         Set<ChunkId> missing = new HashSet<>();
         if (ids.isEmpty()) {

@@ -59,19 +59,19 @@ import org.slf4j.LoggerFactory;
  * written into the log before it is given (the lease), and its outcome after it.
  */
 public final class StoreGcClients {
-    /** From which disagreement of clocks on nothing expires, is marked or swept. */
+    /** At this clock difference or more, nothing is expired, marked or swept. */
     public static final Duration MAX_SKEW = Duration.ofMinutes(5);
 
-    /** How long after its end a job may still have sessions: its agent closes them before it reports. */
+    /** How long sessions may outlive their job. Normally the agent closes them before it reports. */
     private static final Duration LINGERING = Duration.ofMinutes(10);
 
-    /** How long after a job's end what it did not report counts as left behind. */
+    /** This long after a job's end, the pieces that it did not report count as garbage. */
     private static final Duration LEFT_BEHIND = Duration.ofHours(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreGcClients.class);
     private static final Duration POLL = Duration.ofMillis(500);
 
-    /** Of one run: there is one for each thing that a store may wait for. */
+    /** The limit per GC run. A store gives one reason for each thing that blocks it. */
     private static final int MAX_REASONS = 20;
 
     private final String self;
@@ -91,17 +91,17 @@ public final class StoreGcClients {
     /**
      * One store of one site.
      *
-     * @param name the address that identifiers have for it there: its own, or its pool's
+     * @param name the storage address that identifiers use for it there: its own, or its pool's
      */
     public record Store(DeviceResource device, Site site, Endpoint endpoint, Endpoint name) {
 
-        /** What its marks and sweeps are recorded under, with its site. */
+        /** Returns the address under which, together with its site, this store's GC runs are recorded. */
         public Endpoint recorded() {
             return endpoint.equals(name) ? device.storage() : endpoint;
         }
     }
 
-    /** Which of the ids that were asked for all stores of one name hold whole; nothing while one of them is silent. */
+    /** Returns which queried pieces all stores of a storage address hold completely; none if any store is unreachable. */
     public static BitSet proven(List<Response> seen, Endpoint name) {
         return seen.stream()
                 .filter(one -> one.store().name().equals(name))
@@ -114,11 +114,11 @@ public final class StoreGcClients {
     }
 
     /**
-     * What its collector said.
+     * A store's response to a GC status query.
      *
-     * @param status empty when it did not answer
-     * @param skewMillis how far its clock is off the leader's, at least; 0 when it did not answer
-     * @param problem why it did not answer
+     * @param status empty if the store did not respond
+     * @param skewMillis a lower bound on the difference between its clock and the leader's; 0 without a response
+     * @param problem why it did not respond
      */
     public record Response(
             Store store, Optional<CollectorStatusReply> status, long skewMillis, String problem) {
@@ -126,12 +126,12 @@ public final class StoreGcClients {
             return status.isPresent();
         }
 
-        /** Which of the ids that were asked for it holds. */
+        /** Returns which of the queried pieces the store has. */
         public BitSet held() {
             return WireCodec.bits(status.orElseThrow().getHeld());
         }
 
-        /** Which of them it holds whole, as far as it knows: nothing while it knows of damage. */
+        /** Returns which of the queried pieces the store has completely; none while it knows of damage. */
         public BitSet proven() {
             BitSet proven = status.orElseThrow().getSound() ? held() : new BitSet();
             proven.andNot(WireCodec.bits(status.orElseThrow().getInPart()));
@@ -143,7 +143,7 @@ public final class StoreGcClients {
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 
-    /** Every store that is mapped. */
+    /** Returns the distinct stores of all devices at both sites. */
     public static List<Store> stores(StateQueries lookup) {
         List<Store> stores = new ArrayList<>();
         for (DeviceResource device : lookup.devices()) {
@@ -160,7 +160,7 @@ public final class StoreGcClients {
         return stores;
     }
 
-    /** Asks all of them at once; {@code ids} are PIECE frames to be looked for. */
+    /** Queries the stores in parallel. {@code ids} are the PIECE frames to look for. */
     public List<Response> look(List<Store> stores, List<ChunkId> ids) throws InterruptedException {
         List<Response> seen = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -180,7 +180,7 @@ public final class StoreGcClients {
         try {
             CollectorStatusReply status = peers.collector(store.endpoint()).status(ids);
             long answered = nowMicros();
-            // Its clock was read at some moment between the two.
+            // The store read its clock at some time between request and response.
             long there = status.getStoreMicros();
             long off = there < asked ? asked - there : Math.max(0, there - answered);
             return new Response(store, Optional.of(status), off / 1_000, "");
@@ -189,7 +189,7 @@ public final class StoreGcClients {
         }
     }
 
-    /** The largest disagreement of clocks; empty while a store that matters does not answer. */
+    /** Returns the largest clock difference; empty if any store outside an abandoned site is unreachable. */
     public static OptionalLong skewMillis(List<Response> seen, Optional<Site> abandoned) {
         boolean known =
                 seen.stream()
@@ -208,8 +208,9 @@ public final class StoreGcClients {
     }
 
     /**
-     * The backups that have been over for {@link #LEFT_BEHIND}, each with the piece it made: whatever else it has
-     * committed is garbage. One that made none may have reported a part piece; those end by themselves, and at once where its client is revoked. Left out are those of which a return has found two pieces: people look into them.
+     * Returns the backup jobs that ended more than {@link #LEFTOVER_GRACE} ago, each with its piece; whatever else they
+     * committed is garbage. A job without a piece may have reported a partial one, which expires by itself, or at once if its
+     * client is revoked. Omits jobs for which reconciliation found two pieces, since an operator must inspect those.
      */
     public static EndedJobPieces ended(ClusterState state, long nowMicros) {
         Set<UUID> disputed =
@@ -240,15 +241,15 @@ public final class StoreGcClients {
     }
 
     /**
-     * Jobs with sessions that the cluster state does not know: listings, which stand in no record, and what was lost with a site.
-     * Nobody can say when they are over, so it counts since when they were seen.
+     * Tracks sessions of jobs that are not in the cluster state: listings, and jobs lost with a site. Their end is unknown, so
+     * their time counts from when they were first seen.
      */
     public static final class UnknownJobs {
         private record At(Endpoint store, UUID job) {}
 
         private final Map<At, Long> since = new HashMap<>();
 
-        /** Which of the jobs that have sessions at a store have been over for {@link #LINGERING}. */
+        /** Returns the jobs with sessions at a store that ended more than {@link #SESSION_GRACE} ago. */
         public synchronized List<UUID> over(
                 ClusterState state, Endpoint store, Collection<UUID> jobs, long nowMicros) {
             since.keySet().removeIf(at -> at.store().equals(store) && !jobs.contains(at.job()));
@@ -266,7 +267,7 @@ public final class StoreGcClients {
         }
     }
 
-    /** Ends sessions whose jobs have been over for {@link #LINGERING}: they would keep garbage for ever. */
+    /** Ends the sessions that have outlived their jobs by {@link #SESSION_GRACE}, or they would block deletion forever. */
     public void endSessions(StateQueries lookup, Response seen) {
         List<UUID> over =
                 strangers.over(
@@ -281,13 +282,17 @@ public final class StoreGcClients {
         try {
             peers.collector(seen.store().endpoint()).endJobs(over);
         } catch (RemoteException e) {
-            LOG.info("They were not ended: {}", e.getMessage());
+            LOG.info("Could not end the stale sessions: {}", e.getMessage());
         }
     }
 
-    // ---------------------------------------------------------------- orders
+    // Orders
 
-    /** Marks the stores of one name, and waits for the end. @return those at which it was done */
+    /**
+     * Runs a mark on the stores of one storage address, and waits.
+     *
+     * @return the stores at which it succeeded
+     */
     public List<Store> mark(List<Store> stores, long skewMillis, Collection<ChunkId> expired)
             throws InterruptedException {
         EndedJobPieces ended = ended(log.state(), nowMicros());
@@ -298,7 +303,7 @@ public final class StoreGcClients {
                 (client, run) -> client.mark(run, order(skewMillis), expired, ended));
     }
 
-    /** Sweeps the stores of one name, and waits for the end. */
+    /** Runs a sweep on the stores of one storage address, and waits. */
     public void sweep(List<Store> stores, long skewMillis, GcStanding standing)
             throws InterruptedException {
         var _ =
@@ -382,7 +387,7 @@ public final class StoreGcClients {
                 done.reasons());
     }
 
-    /** What goes into the cluster state: one stolen storage must not fill the log, the disks and the memory of all nodes. */
+    /** Truncates a result for the cluster state, so that a compromised storage cannot fill every node's log, disk and memory. */
     static GcClient.Work brief(GcClient.Work said) {
         return new GcClient.Work(
                 said.run(),

@@ -35,7 +35,7 @@ final class StoreKeysWriter {
         this.clock = clock;
     }
 
-    /** Writes after a change of the MBR or a domain; the first time, also a copy that is missing or damaged. */
+    /** Rewrites the files if the MBR or a domain key has changed. The first call also repairs a missing or damaged copy. */
     void update(ClusterState state) throws IOException {
         String mbr = TextFiles.decode(Files.readAllBytes(mbrFile));
         List<Resource> domains =

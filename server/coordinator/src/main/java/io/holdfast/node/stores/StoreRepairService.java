@@ -41,8 +41,8 @@ public final class StoreRepairService implements AutoCloseable {
     private final PoolRebalancer rebalancer;
 
     /**
-     * @param own where this store is served
-     * @param folder where it is noted how far the scrub is
+     * @param endpoint this store's address
+     * @param folder stores the scrub's progress
      */
     public StoreRepairService(
             FolderChunkStore store,
@@ -62,7 +62,7 @@ public final class StoreRepairService implements AutoCloseable {
                 new StoreScrubber(
                         store,
                         repairer,
-                        // In a pool its rebalancer looks after them.
+                        // In a pool, the rebalancer checks for missing pieces.
                         () ->
                                 rebalancer.isPooled()
                                         ? Optional.of(Set.of())
@@ -91,7 +91,7 @@ public final class StoreRepairService implements AutoCloseable {
                                         rebalancer.expected()));
     }
 
-    /** The store's damage, and harmless notes, for the other nodes. */
+    /** Returns the store's damage and informational notes, which are sent to the other nodes. */
     public ShipReport report() {
         return new ShipReport(
                 ShipStatus.CatchUp.NONE,
@@ -108,12 +108,15 @@ public final class StoreRepairService implements AutoCloseable {
         scrub.start();
     }
 
-    /** Reads the store through when an operator asks for it. */
+    /** Returns the verifier that reads the whole store on an operator's request. */
     public StoreVerifier verifier() {
         return verifier;
     }
 
-    /** Nobody can end such a piece; as damage it would keep everybody's backups from being shown as protected. */
+    /**
+     * Describes revoked clients' locked or held backups that do not fit. They cannot be expired, so reporting them as damage
+     * would keep all backups from being shown as protected.
+     */
     static List<String> notes(StoreScrubber scrub) {
         return scrub.excusedNoRoom().stream()
                 .map(why ->
@@ -122,7 +125,7 @@ public final class StoreRepairService implements AutoCloseable {
                 .toList();
     }
 
-    /** What is wrong with the store, in a sentence; empty when nothing is known to be. */
+    /** Returns a description of the store's damage; empty if none is known. */
     static List<String> sentences(StoreScrubber.Report report) {
         if (!report.lost().isEmpty()) {
             Map.Entry<ChunkId, String> first = report.lost().entrySet().iterator().next();
@@ -150,8 +153,8 @@ public final class StoreRepairService implements AutoCloseable {
     }
 
     /**
-     * The PIECE frames that a store has, if the cluster state is right: of the pieces that both sites were seen to have and that no
-     * site has let go since. Empty while there is no record.
+     * Returns the PIECE frames that a store must have: those of protected backups that have expired at neither site. Empty
+     * until the node has a cluster state.
      */
     public static Optional<Set<ChunkId>> proven(ClusterState state, Endpoint own, Site site) {
         if (!state.isSeeded()) {
@@ -160,7 +163,7 @@ public final class StoreRepairService implements AutoCloseable {
         return Optional.of(pieces(state, own, site, isProven(state, site)));
     }
 
-    /** A store may have taken over without a revoked client's pieces: to fetch them could fill its disk. */
+    /** Excludes a revoked client's pieces that a store took over without, because fetching them could fill its disk. */
     private static Predicate<JobRecord> isProven(ClusterState state, Site site) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return job ->
@@ -168,7 +171,7 @@ public final class StoreRepairService implements AutoCloseable {
                         && job.row().filter(row -> awaited.isLeftAtDr(row, site)).isEmpty();
     }
 
-    /** As {@link #proven}, and the pieces that were made at this site: in a pool each member has a share of them. */
+    /** Returns {@link #protectedPieces} plus the pieces made at this site, of which each pool member has a share. */
     static Set<ChunkId> stored(ClusterState state, Endpoint own, Site site) {
         if (!state.isSeeded()) {
             return Set.of();
@@ -187,9 +190,9 @@ public final class StoreRepairService implements AutoCloseable {
     }
 
     /**
-     * As {@link #proven}, and the pieces that were committed to this very store.
+     * Returns {@link #protectedPieces} plus the pieces committed to this very store.
      *
-     * @throws IllegalStateException while there is no record: an empty store would pass for whole
+     * @throws IllegalStateException until the node has a cluster state, since an empty store would appear complete
      */
     static Set<ChunkId> expected(ClusterState state, Endpoint own, Site site, UUID store) {
         if (!state.isSeeded()) {
@@ -211,7 +214,7 @@ public final class StoreRepairService implements AutoCloseable {
             ClusterState state, Endpoint own, Site site, Predicate<JobRecord> stored) {
         StateQueries lookup = StateQueries.in(state);
         Set<UUID> lost = state.lostPieces();
-        // A member that leaves gets no new piece, and the others answer for the old ones.
+        // A leaving member gets no new pieces, and the others are responsible for the old ones.
         Optional<Endpoint> name =
                 PoolQueries.nameOf(state, own).filter(_ -> !PoolQueries.isLeaving(state, own));
         Set<ChunkId> pieces = new HashSet<>();

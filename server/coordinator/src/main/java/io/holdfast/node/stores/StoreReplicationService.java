@@ -66,16 +66,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates this node's store: one {@link FrameShipper} to the address that its device is mapped to at the other site. It runs at both
- * sites and in every role but before a confirmation, because the union of both stores is right in every case: what a returned site has
- * and the active one lacks goes up the same way as new backups do. Idle on a node without a storage.
+ * Replicates this node's store, with one {@link FrameShipper} to its device's address at the other site. Runs at both sites and
+ * in every confirmed role, because the union of both stores is always correct: data that only a returned site has is replicated
+ * like any new backup. Idle on a node without a storage.
  */
 public final class StoreReplicationService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StoreReplicationService.class);
     private static final Duration LOOK = Duration.ofMillis(250);
     private static final Duration CALM = Duration.ofSeconds(30);
 
-    /** So long after a revocation its client's flood is reckoned with. */
+    /** For this long after a revocation, the client's excess uploads may still affect a store. */
     private static final Duration LATELY = Duration.ofDays(30);
 
     private final OwnedThreads threads = new OwnedThreads();
@@ -100,12 +100,12 @@ public final class StoreReplicationService implements AutoCloseable {
     private final Supplier<ShipReport> damage;
 
     /**
-     * @param own where this node's storage listens; empty when it has none
-     * @param tls of role storage; null when there is none
-     * @param mbr says which node is at the other end
-     * @param alarms notified when another one is
-     * @param folder for cursors
-     * @param grace of the collectors, which wait for the end of a shipper's session
+     * @param ownEndpoint the address of this node's storage; empty if it has none
+     * @param tls the credentials of the storage role; null without a storage
+     * @param mbr identifies the node expected at the other end
+     * @param alarms notified when a different peer responds
+     * @param folder stores the replication cursors
+     * @param grace the grace period of garbage collection, which waits for a shipper's session to end
      */
     public StoreReplicationService(
             Site site,
@@ -136,7 +136,7 @@ public final class StoreReplicationService implements AutoCloseable {
         this.damage = damage;
     }
 
-    /** @param alongside runs before each round; it must not block */
+    /** @param beforeEachRound must not block */
     public void start(SiteStateMachineDriver controller, Runnable alongside) {
         threads.start("shipping", () -> run(controller, alongside));
     }
@@ -178,15 +178,13 @@ public final class StoreReplicationService implements AutoCloseable {
             if (now.flow().limited()) {
                 controller
                         .tempo()
-                        .stir(); // shares and office hours are followed only while the node is not
-                // calm
+                        .stir(); // rate shares and office hours are tracked only while the node is not idle
             }
             now.calm(controller.tempo().isCalm());
             switch (controller.state().role()) {
                 case BOOT -> now.pause();
                 case AWAIT_CONFIRM -> {
-                    // In a stretched group (P3) those of the active site that do not lead wait
-                    // here.
+                    // In a stretched group (P3), the active site's followers stay in this role.
                     if (controller.state().group().stretched()) {
                         now.resume();
                     } else {
@@ -251,7 +249,7 @@ public final class StoreReplicationService implements AutoCloseable {
         return new StorageClient(opened, WireCodec.contexts(cluster, epoch), options.ofClient());
     }
 
-    /** Of a member of a pool: what it was given late, the others have shipped long ago, and would not complete again. */
+    /** Only for pool members: the others shipped their shares of an expired piece long ago, and would not complete it again. */
     private boolean hasExpiredThere(ChunkId piece) {
         ClusterState state = log.state();
         return own.flatMap(at -> PoolQueries.ofStore(state, at)).isPresent()
@@ -263,18 +261,19 @@ public final class StoreReplicationService implements AutoCloseable {
     /**
      * The other site's storage.
      *
-     * @param map where it is a pool
-     * @param stores that may have something of it
+     * @param map present if the storage is a pool
+     * @param stores all stores that may hold its data
      */
     private record Target(Endpoint storage, Optional<PoolMap> map, List<Endpoint> stores) {}
 
-    /** That, as one cluster state and one MBR say. */
+    /** Caches the replication target for one cluster state and one MBR. */
     private record Mapped(ClusterState state, @Nullable Mbr mbr, Optional<Target> endpoint) {}
 
-    @SuppressWarnings("ReferenceEquality") // the same state, not one that looks like it
+    @SuppressWarnings("ReferenceEquality") // a cheap check for an unchanged state
     private Optional<Target> peerStorage() {
         ClusterState state = log.state();
-        // A node that returns ships by its old state, and only its MBR file knows of a move since.
+        // A returning node replicates by its old cluster state, so only its MBR file knows of later
+        // node moves.
         Mbr newest = mbr.get();
         if (mapped.state() != state || mapped.mbr() != newest) {
             StateQueries lookup = StateQueries.in(state);
@@ -315,7 +314,7 @@ public final class StoreReplicationService implements AutoCloseable {
                 .toList();
     }
 
-    /** The ids of clients whose flood may still be in a store, or in what it has counted. */
+    /** Returns the ids of recently revoked clients, whose excess uploads may still be in a store or its statistics. */
     public static Set<String> revokedLately(ClusterState state, Instant now) {
         return new ReplicationWaitRules(state)
                 .revokedUntil().entrySet().stream()
@@ -324,7 +323,7 @@ public final class StoreReplicationService implements AutoCloseable {
                         .collect(Collectors.toSet());
     }
 
-    /** A site is owed the whole backups that it keeps and that are waited for; those of a revoked client last. */
+    /** Ranks pieces for replication: a site needs the complete, awaited backups that it keeps. A revoked client's go last. */
     static Function<PieceHeader, FrameShipper.Claim> claims(ClusterState state, Site at) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         Set<ChunkId> expired =
@@ -354,13 +353,13 @@ public final class StoreReplicationService implements AutoCloseable {
         source = null;
     }
 
-    /** What the shipper says; empty while there is none. */
+    /** Returns the shipper's status; empty while there is no shipper. */
     public Optional<ShipStatus> status() {
         FrameShipper now = shipper;
         return now == null ? Optional.empty() : Optional.of(now.status());
     }
 
-    /** In words, for the health check. */
+    /** Returns {@code ok}, or a description of the replication lag. */
     public String text() {
         return status().map(s ->
                         s.state() == ShipStatus.State.CAUGHT_UP
@@ -378,7 +377,7 @@ public final class StoreReplicationService implements AutoCloseable {
                                 : "ok");
     }
 
-    /** What the other site's store lacked when it was reached, and what is damaged in this one. */
+    /** Returns the other store's catch-up progress, and this store's damage. */
     public ShipReport report() {
         FrameShipper now = shipper;
         ShipReport shipped = now == null ? ShipReport.NONE : now.report();
@@ -419,7 +418,7 @@ public final class StoreReplicationService implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Of this site's other stores. One that has just stopped answering may still be sending. */
+    /** Returns the flows of this site's other stores. Includes recently unreachable ones, which may still be sending. */
     private List<ShipFlow> otherFlows(List<PeerMonitor.PeerStatus> peers) {
         long since = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().minus(CALM));
         return peers.stream()
@@ -430,7 +429,7 @@ public final class StoreReplicationService implements AutoCloseable {
                 .toList();
     }
 
-    /** Of all the stores of a site, whichever node has them, as it was last heard. */
+    /** Combines the last known reports of all stores of a site. */
     public ShipReport at(Site of, PeerMonitor watch) {
         return watch.at(of).stream()
                 .flatMap(s -> s.description().stream())
@@ -438,14 +437,14 @@ public final class StoreReplicationService implements AutoCloseable {
                 .reduce(of == site ? report() : ShipReport.NONE, ShipReport::plus);
     }
 
-    /** Whether a store that DR_PROTECTED speaks of has damage: one at DR, or at the passive site. */
+    /** Whether a store at DR or at the passive site has damage, which would make DR_PROTECTED untrue. */
     public boolean isProtectionHurt(PeerMonitor watch) {
         return Stream.of(Site.DR, log.state().epoch().site().peer())
                 .distinct()
                 .anyMatch(where -> !at(where, watch).damage().isEmpty());
     }
 
-    /** The other site's store, wherever it is when it is asked. */
+    /** Returns a handle on the other site's store, which looks up the current target on each call. */
     public FrameRepairer.RemoteStore other() {
         return new FrameRepairer.RemoteStore() {
             @Override

@@ -12,20 +12,20 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The rule for a WAL job that has not ended with a backup, after a crash, a failover, a return or a recovery: its last checkpoint
- * becomes a backup. That gets a job of its own, so that it cannot conflict with what the other site has made of the same job.
+ * Turns the last checkpoint of a WAL job into a backup, if a crash, failover, site return or recovery left the job without one.
+ * The backup gets a job of its own, so that it cannot conflict with the other site's outcome of the same job.
  */
 public final class WalCheckpoints {
     private WalCheckpoints() {}
 
-    /** Whether a piece is a checkpoint, and not the one with which its job has ended. */
+    /** Whether a piece is an intermediate checkpoint rather than its job's final piece. */
     public static boolean isCheckpoint(PieceHeader piece) {
         return !piece.part()
                 && WalSource.isOf(piece.record())
                 && !JobPlanner.pieceFor(piece.job()).equals(piece.record().piece());
     }
 
-    /** Of two pieces of one job, the one with more WAL. */
+    /** Returns whichever of a job's two pieces has more WAL. */
     public static PieceHeader later(PieceHeader one, PieceHeader other) {
         return WalSource.BY_EXTENT.compare(one.record(), other.record()) > 0 ? one : other;
     }
@@ -37,7 +37,7 @@ public final class WalCheckpoints {
         fields.put("job", JobPlanner.pieceFor(said.piece()).toString());
         fields.put("files", Long.toString(CatalogRowBuilder.files(said)));
         fields.put("root", checkpoint.root().toString());
-        // The job that the cluster state makes of a row names its piece in the location.
+        // A job that is reconstructed from this row takes its piece id from the location.
         String location =
                 said.location().replaceFirst("piece:[0-9a-f-]{36}", "piece:" + said.piece());
         return new CatalogRow(
@@ -57,7 +57,7 @@ public final class WalCheckpoints {
                 checkpoint.id());
     }
 
-    /** The job that stands for a checkpoint's {@link #row}; empty without its client. */
+    /** Builds the job record for a checkpoint's {@link #row}; empty if its client is gone. */
     public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow row) {
         return CatalogRowBuilder.jobOf(
                 state, row, "The WAL that was stored when its job was interrupted.");

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /** The {@link HealthChecks} for security alarms. Pure. */
 final class AlarmHealthChecks {
-    /** What was refused longer ago stands in the log and in the metrics. */
+    /** Older alarms appear only in the log and the metrics. */
     private static final Duration TOLD = Duration.ofDays(1);
 
     private static final String CLIENT = "client ";

@@ -54,18 +54,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Builds the API's views from the cluster state and what this node has heard. Pure. */
+/** Builds the API's views from the cluster state and this node's observations. Pure. */
 public final class ApiViewFactory {
     private static final Logger LOG = LoggerFactory.getLogger(ApiViewFactory.class);
 
     private ApiViewFactory() {}
 
     /**
-     * A job.
+     * Builds a job's view.
      *
-     * @param shownProtected whether its protection may be shown
-     * @param safety how safe it is; see {@link #safety}
-     * @param withLog whether the log lines go along
+     * @param shownProtected whether it may be shown as DR_PROTECTED
+     * @param safety the result of {@link #safety}
+     * @param withLog whether to include the log lines
      */
     public static JobView job(
             StateQueries lookup,
@@ -115,7 +115,7 @@ public final class ApiViewFactory {
                 withLog ? heard.lines() : List.of());
     }
 
-    /** Where a job reads, as dialled now: a restore reads where its piece is kept. */
+    /** Resolves a job's input. A restore reads from a site that still keeps its piece. */
     private static IdentifierView input(StateQueries lookup, JobRecord job, Job.Pair pair) {
         return job.isBackup()
                 ? JobMachine.addresses(lookup, job).view(pair.input())
@@ -124,7 +124,7 @@ public final class ApiViewFactory {
                         .orElseGet(() -> lookup.view(pair.input()));
     }
 
-    /** Whether DR has let a piece go (G5) that local keeps: the loss of local takes it, like one never shipped. */
+    /** Whether a piece has expired at DR only (G5). It would then be lost with the local site, as if never replicated. */
     private static boolean isLetGoByDr(ClusterState state, UUID piece) {
         return state.keeper(piece).equals(Optional.of(Site.LOCAL));
     }
@@ -134,12 +134,12 @@ public final class ApiViewFactory {
     }
 
     /**
-     * How safe a job is.
+     * Compares a job's protection with the level that its policy requires.
      *
-     * @param shown whether its piece is DR_PROTECTED
-     * @param recorded whether both sites have acknowledged its newest record
-     * @param away whether the other site is away
-     * @param atRisk what is at this site only; null when recorded
+     * @param shownProtected whether its piece is DR_PROTECTED
+     * @param recorded whether both sites have acknowledged its newest log entry
+     * @param otherSiteAway whether replication is asynchronous
+     * @param atRisk what exists only at this site; null when recorded
      */
     public static JobView.Safety safety(
             StateQueries lookup,
@@ -175,7 +175,7 @@ public final class ApiViewFactory {
                 away);
     }
 
-    /** The level at which a client's backups are green; where nobody can say it, the highest; with one site, the only one. */
+    /** Returns the level that a client's backups must reach: the highest if its policy is unknown, and LOCAL with one site. */
     public static PolicyResource.GreenAt greenAt(StateQueries lookup, UUID client) {
         if (lookup.state().hasOneSite()) {
             return PolicyResource.GreenAt.LOCAL;
@@ -224,14 +224,13 @@ public final class ApiViewFactory {
                         : Long.valueOf(outcome.getFirstByteMillis()));
     }
 
-    /** A data piece. */
     public static PieceView piece(
             StateQueries lookup, CatalogRow row, @Nullable JobRecord job, boolean shown) {
         CatalogRecord record = row.record();
         Optional<ExpiredPiece> expiry = lookup.state().expiry(record.piece());
         Optional<PendingExpiry> ending = lookup.state().ending(record.piece());
         long expires = ending.map(PendingExpiry::dueMicros).orElse(record.expiryMicros());
-        // The time in the row is that of the policy as it was then.
+        // The row's expiry reflects the policy at backup time, which may have changed.
         boolean isOpen =
                 expires == Long.MAX_VALUE
                         || ending.isEmpty()
@@ -278,7 +277,7 @@ public final class ApiViewFactory {
         return result;
     }
 
-    /** The clients whose backups go on while a site is active. */
+    /** Returns the names of the clients that are backed up while a site is active. */
     public static List<String> goOn(StateQueries lookup, Site active) {
         return lookup.clients().stream()
                 .filter(c -> lookup.unbacked(c, active).isEmpty())
@@ -296,11 +295,12 @@ public final class ApiViewFactory {
         return unmapped(lookup, active, _ -> true);
     }
 
-    /** The same with the sources of those clients alone that are {@code read} there. */
+    /** Like {@link #unmappedIdentifiers(StateQueries, Site)}, but checks only the sources of clients that match the filter. */
     public static List<IdentifierView> unmapped(
             StateQueries lookup, Site active, Predicate<StateQueries.Client> read) {
         Set<String> all = new LinkedHashSet<>();
-        // The outputs of one group and catalog have the same addresses: one of them is tried.
+        // Clients with the same group and catalog have the same output addresses, so check only
+        // one.
         Map<List<?>, Boolean> refused = new HashMap<>();
         for (StateQueries.Client client : lookup.clients()) {
             if (read.test(client) && lookup.at(client.view().address(), active).isEmpty()) {
@@ -357,7 +357,7 @@ public final class ApiViewFactory {
         }
     }
 
-    /** What a failover now would list. */
+    /** Returns the loss ledger that a failover would produce now. */
     public static LossLedgerView ledgerAhead(ClusterState state, Optional<Long> lastContactMicros) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         state.atRisk().forEach(job -> entries.add(lossEntry(state, job, job.state(), false)));
@@ -366,7 +366,10 @@ public final class ApiViewFactory {
                 null, lastContactMicros.map(Moment::of).orElse(null), false, entries);
     }
 
-    /** The pieces that a site alone keeps, those of them that had expired at the other one by a time. */
+    /**
+     * Returns entries for the pieces that only the lost site keeps, because they had expired at the other by {@code
+     * untilMicros}.
+     */
     private static List<LossLedgerView.Entry> keptBy(
             ClusterState state, Site lost, long untilMicros, boolean complete) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
@@ -438,8 +441,8 @@ public final class ApiViewFactory {
     }
 
     /**
-     * As the cluster state has it, because a restart forgets. Where it does not, what this node remembers from before the change: a
-     * site that is back was heard just now.
+     * Returns the last contact with the lost site. Prefers the cluster state's value, which survives restarts. This node's own
+     * value counts only if it precedes the failover, since the site may have returned.
      */
     private static Optional<Long> lostSince(EpochRecord forced, Optional<Long> lastContactMicros) {
         return forced.change().lastContactMicros() > 0
@@ -447,10 +450,7 @@ public final class ApiViewFactory {
                 : lastContactMicros.filter(at -> at <= forced.timeMicros());
     }
 
-    /**
-     * What the site that was lost by a forced change brought back: opened in an epoch from the one
-     * before that change on. Older jobs came back from an earlier loss.
-     */
+    /** Returns the jobs recovered from the site that this failover replaced. Jobs of older epochs belong to an earlier loss. */
     private static List<JobRecord> broughtBack(
             ClusterState state, List<EpochRecord> epochs, EpochRecord forced) {
         int at = epochs.indexOf(forced);
@@ -461,7 +461,7 @@ public final class ApiViewFactory {
                 .toList();
     }
 
-    /** An entry; that a job was aborted is certain only when its site is back. */
+    /** Builds a ledger entry. A job counts as aborted only once its site has returned. */
     private static LossLedgerView.Entry lossEntry(
             ClusterState state, JobRecord job, JobState atFork, boolean siteIsBack) {
         boolean open = atFork == JobState.OPEN;
@@ -502,7 +502,7 @@ public final class ApiViewFactory {
                 "was acknowledged at the lost site, never seen here; recovered when that site returned");
     }
 
-    /** A job that only the returned site has named. */
+    /** Builds the ledger entry of a job that appears only in the returned site's report. */
     private static LossLedgerView.Entry unseen(ClusterState state, DivergentJob job) {
         return new LossLedgerView.Entry(
                 job.job(),

@@ -43,13 +43,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Computes the age of each client's newest good backup, and the outcomes of its scheduled and newest ones. Pure. It looks
- * at every client, and at its newest jobs.
+ * Computes the age of each client's newest good backup, and the outcomes of its scheduled and newest backups. Pure. Scans the
+ * newest jobs of every client.
  */
 public final class BackupFreshness {
     private BackupFreshness() {}
 
-    /** Of each client that is not retired. */
+    /** Returns the backup problems of all clients that are not retired. */
     public static List<Fact> facts(StateQueries lookup, Instant now) {
         ClusterState state = lookup.state();
         Map<UUID, Long> open = new HashMap<>();
@@ -117,7 +117,7 @@ public final class BackupFreshness {
         Map<UUID, RpoCompliance> points = RpoCompliance.all(lookup, micros(now));
         for (Client client : lookup.clients()) {
             RpoCompliance point = points.get(client.id());
-            // That the other site is away is told once, not for each client.
+            // An outage of the other site is reported once, not for each client.
             boolean away = state.repl().mode() != ReplicationStatus.Mode.SYNC;
             if (point != null
                     && !client.view().roaming()
@@ -165,7 +165,7 @@ public final class BackupFreshness {
                 .toList();
     }
 
-    /** Of each client whose newest good backup is such a one, when that began. */
+    /** Returns, for each client whose newest good backup is stranded at the lost site, when that backup began. */
     private static Map<UUID, Long> stranded(ClusterState state) {
         return strandedJobs(state).stream()
                 .filter(job ->
@@ -188,7 +188,7 @@ public final class BackupFreshness {
         };
     }
 
-    /** Steps back from a good backup that is unconfirmed to the last one that is not. */
+    /** Returns the start of the newest confirmed good backup at or before {@code beganMicros}. */
     private static Optional<Long> confirmedUntil(
             ClusterState state, UUID client, long beganMicros) {
         Optional<Long> newest = Optional.of(beganMicros);
@@ -203,7 +203,7 @@ public final class BackupFreshness {
         return newest;
     }
 
-    /** When the newest good backup of a client began, of those that are not dated in the future. */
+    /** Returns when a client's newest good backup began, ignoring backups dated in the future. */
     private static Optional<Long> backed(ClusterState state, UUID client, Instant now) {
         Optional<Long> newest = state.backedMicros(client);
         return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
@@ -215,7 +215,7 @@ public final class BackupFreshness {
                         .findFirst();
     }
 
-    /** The newest backup of a client's own sources that has come to an end by itself. */
+    /** Returns the newest completed or failed backup of all of a client's sources. */
     private static Optional<JobRecord> newest(ClusterState state, Client client, Instant now) {
         for (JobRecord job : state.jobsOf(client.id())) {
             if (job.isLiveBackup()
@@ -230,7 +230,7 @@ public final class BackupFreshness {
         return Optional.empty();
     }
 
-    /** The clients whose newest backup has warned, of whatever. Not each warning needs attention. */
+    /** Returns an entry for each client whose newest backup had warnings, which need not require attention. */
     public static List<Need> warned(StateQueries lookup, Instant now) {
         return lookup.clients().stream()
                 .filter(client -> !client.view().retired())
@@ -265,10 +265,7 @@ public final class BackupFreshness {
                 Optional.ofNullable(open.get(client.id())));
     }
 
-    /**
-     * Seconds since the newest good backup of each client began, by name; of one that never had any, since it was
-     * added. Retired ones are backed up no more.
-     */
+    /** Returns, by name, the seconds since each client's newest good backup began, or since it was added. Omits retired clients. */
     public static Map<String, Double> ages(StateQueries lookup, Instant now) {
         Map<String, Double> ages = new java.util.TreeMap<>();
         Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
@@ -282,7 +279,7 @@ public final class BackupFreshness {
         return ages;
     }
 
-    /** Names of the clients that are backed up by schedule while the active site stays what it is. */
+    /** Returns the names of the clients that the active site backs up by schedule. */
     public static Set<String> names(StateQueries lookup) {
         return lookup.clients().stream()
                 .filter(c ->
@@ -313,7 +310,7 @@ public final class BackupFreshness {
                 .toList();
     }
 
-    /** The clients that were revoked, and of which no agent has joined since. */
+    /** Returns the revoked clients that have not enrolled a new agent. */
     private static Set<UUID> revoked(ClusterState state) {
         Set<UUID> revoked = new HashSet<>();
         new ReplicationWaitRules(state)
@@ -325,7 +322,7 @@ public final class BackupFreshness {
                                 .filter(client -> AgentPublicKey.areEnded(client.resource(), until))
                                 .ifPresent(_ -> revoked.add(id));
                     } catch (FormatException e) {
-                        revoked.add(id); // nobody can prove such a key
+                        revoked.add(id); // no agent can authenticate with a malformed key
                     }
                 });
         return revoked;
@@ -387,11 +384,11 @@ public final class BackupFreshness {
                     .map(q ->
                             new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
         } catch (ApiException e) {
-            return Optional.empty(); // its group or policy is gone, which is told elsewhere
+            return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
     }
 
-    /** When a client was added, as its id says; 0 when that says nothing. */
+    /** Returns when a client was added, from the timestamp in its id; 0 if the id has none. */
     public static long addedMicros(UUID client) {
         return client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
     }

@@ -20,7 +20,6 @@ public final class BackupFreshnessCache {
 
     private BackupFreshnessCache() {}
 
-    /** Of each client that is not retired. */
     public static List<Fact> of(StateQueries lookup, Instant now) {
         if (lookup.isNarrowed()) {
             return BackupFreshness.facts(lookup, now);

@@ -11,7 +11,7 @@ import java.util.List;
 
 /** The {@link HealthChecks} for a store and its bucket. Pure. */
 public final class BucketHealthChecks {
-    /** From when on people are told of a pack that waits, though nothing fails. */
+    /** A pack that waits this long for upload is reported, even if no upload has failed. */
     private static final Duration SLOW = Duration.ofHours(6);
 
     private BucketHealthChecks() {}

@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /** The {@link HealthChecks} for one client's backups. Pure. */
 final class ClientHealthChecks {
-    /** A machine that is started again is back before. */
+    /** Long enough for a client's machine to reboot. */
     private static final Duration REBOOT = Duration.ofMinutes(2);
 
     private ClientHealthChecks() {}

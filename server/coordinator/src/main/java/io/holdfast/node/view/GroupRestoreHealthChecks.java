@@ -13,12 +13,12 @@ import java.util.TreeMap;
 
 /** The {@link HealthChecks} for group restores. Pure. */
 public final class GroupRestoreHealthChecks {
-    /** One that ended longer ago stands in {@code holdfast group restores}. */
+    /** Older restores appear only in {@code holdfast group restores}. */
     private static final Duration TOLD = Duration.ofDays(1);
 
     private GroupRestoreHealthChecks() {}
 
-    /** For each group, the restore that ran to its end last, if that is incomplete. A dry run is none. */
+    /** Returns a fact for each group whose last finished restore is incomplete. Ignores dry runs and cancelled restores. */
     public static List<HealthChecks.Fact> facts(ClusterState state, long nowMicros) {
         Map<String, GroupRestoreRecord> last = new TreeMap<>();
         GroupRestoreRecord.all(state).reversed().stream()

@@ -34,13 +34,13 @@ import java.util.concurrent.TimeUnit;
  * status, its exit code and the metrics say the same.
  */
 public final class HealthChecks {
-    /** A scheduled backup has begun by then, also when another node had to take over first. */
+    /** A scheduled backup starts within this time, even if a new leader has to take over first. */
     public static final Duration LATE = Duration.ofMinutes(5);
 
-    /** Clocks that are kept right are within a second; an operator's signature is good for five minutes. */
+    /** Synchronized clocks agree within a second, and an operator's signature is valid for five minutes. */
     static final Duration CLOCK = Duration.ofMinutes(1);
 
-    /** A disk that is full within this needs attention today. */
+    /** A disk that is forecast to fill within this time is reported. */
     static final Duration FULL = Duration.ofDays(7);
 
     /** Long enough for a node to restart. */
@@ -49,10 +49,10 @@ public final class HealthChecks {
     /** Longer than a brief outage of the WAN link. */
     static final Duration ABSENT = Duration.ofSeconds(10);
 
-    /** Chunks are shipped while they are written: so long after its end a backup is at both sites. */
+    /** Chunks are replicated as they are written, so a backup should be at both sites this long after its end. */
     static final Duration SHIPPED = Duration.ofMinutes(10);
 
-    /** A long first backup may hold up deletion for so long. */
+    /** A long first backup may legitimately block deletion for this long. */
     static final Duration KEPT = Duration.ofDays(3);
 
     private static final int MAX_SAID = 120;
@@ -60,13 +60,13 @@ public final class HealthChecks {
     private HealthChecks() {}
 
     /**
-     * What became of a backup.
+     * The outcome of a backup job.
      *
-     * @param job its id
-     * @param message whoever owns the client may have written it
+     * @param job the job's id
+     * @param message untrusted: the client may have written it
      */
     record Run(String job, String state, EndReason reason, String message) {
-        /** In one short line. What the client says is marked as such, so that it cannot pass for our advice. */
+        /** Returns one short line. The client's text is quoted, so that it cannot pass for the server's advice. */
         String words() {
             String said = message.replaceAll("[\\s\"]+", " ").strip();
             return said.isEmpty() ? state : state + ", \"" + shortened(said) + "\"";
@@ -84,18 +84,18 @@ public final class HealthChecks {
     /** An observation that may need attention. */
     public sealed interface Fact {
         /**
-         * A site that was active, and does not know yet whether it still is.
+         * A formerly active site that awaits confirmation that it still is.
          *
-         * @param others the nodes that would tell it
-         * @param isNew whether the cluster has never begun: then there is nothing to go on with alone
+         * @param others the nodes that could confirm it
+         * @param isNew whether the cluster has never started, in which case the site cannot continue alone
          */
         record UnconfirmedSite(Site site, List<String> others, boolean isNew) implements Fact {}
 
         /**
-         * The active site, of which no node answers this one, of another site.
+         * No node of the active site responds to this node, which is at another site.
          *
-         * @param sinceMicros when one did last
-         * @param automatic whether a takeover comes by itself, if a witness finds the same
+         * @param sinceMicros when one last responded
+         * @param automatic whether failover happens automatically once the witness agrees
          */
         record ActiveSilent(Site active, long sinceMicros, boolean automatic) implements Fact {}
 
@@ -114,27 +114,27 @@ public final class HealthChecks {
                 Optional<Site> silent)
                 implements Fact {}
 
-        /** A site that has to take over what the other one did without it. */
+        /** A site that a failover has replaced, and that must reconcile with the active site. */
         record Fenced(Site site, String epoch, Site active) implements Fact {}
 
-        /** A site that is being removed; {@code own}: that of the node which tells it. */
+        /** A site that is being removed. {@code own} is true if the reporting node belongs to it. */
         record Leaving(Site site, boolean own) implements Fact {}
 
-        /** A step that this node does not get done, in words. */
+        /** A step of the site state machine that is failing on a node. */
         record Stuck(String node, String problem) implements Fact {}
 
-        /** A storage whose place another one has taken. */
+        /** A lost storage whose jobs use the other site's store. */
         record StorageLost(String storage, long sinceMicros, Site servedAt) implements Fact {}
 
-        /** What a returned site had changed, and nobody has signed. */
+        /** A returned site's changes that no operator has signed off yet. */
         record Returned(Site site, int resources) implements Fact {}
 
         /**
-         * A client of which more would be lost now than its policy allows, or will be.
+         * A client that misses its RPO, or cannot meet it.
          *
-         * @param losesMicros what changed in so long would be lost
-         * @param takes how long its backups take
-         * @param tooSlow whether that is longer than the target
+         * @param exposureMicros the span of changes that would be lost now
+         * @param backupDuration how long its backups take
+         * @param tooSlow whether they take longer than the target
          */
         record Rpo(
                 String client,
@@ -146,10 +146,9 @@ public final class HealthChecks {
                 implements Fact {}
 
         /**
-         * A client whose restore takes longer than its policy allows.
+         * A client whose estimated restore time exceeds its RTO.
          *
-         * @param takes how long
-         * @param atMicros when the restore began that has measured it
+         * @param atMicros when the restore began on which the estimate is based
          */
         record Rto(String client, String group, Duration target, Duration takes, long atMicros)
                 implements Fact {}
@@ -164,9 +163,10 @@ public final class HealthChecks {
                 implements Fact {}
 
         /**
-         * Backups that have not reached the other site, though its nodes answer; the oldest of them ended then, and is that client's.
+         * Backups that have not reached the other site, although its nodes respond. Time and client are those of the oldest.
          *
-         * @param awaited false when only those of revoked clients are left; until then these do not count, and hide no other
+         * @param awaited false if only revoked clients' backups remain; until then those are omitted, so that they hide no
+         *     others
          */
         record NotShipped(int pieces, long endedMicros, String client, boolean awaited)
                 implements Fact {
@@ -196,33 +196,33 @@ public final class HealthChecks {
         /** A client whose newest backup has no file at all. */
         record Empty(String client, String job) implements Fact {}
 
-        /** A client on which the program after its newest backup has failed. */
+        /** A client whose post-backup hook failed in its newest backup. */
         record AfterFailed(String client, String job) implements Fact {}
 
-        /** Damage in the stores of a site, in words. */
+        /** A description of damage in a site's stores. */
         record Damage(Site site, String what) implements Fact {}
 
         /** A pool member that is or was away, the device that names it, and whether its pool still has it. */
         record MemberAbsent(AbsentMember member, DeviceResource device, boolean inPool)
                 implements Fact {}
 
-        /** A catalog row that could not be applied, in words. */
+        /** A description of a catalog row that could not be replicated. */
         record SetAside(String what) implements Fact {}
 
-        /** A store whose copy of the cluster state is not written. */
+        /** A node that cannot write its store's copy of the cluster state. */
         record RecordNotCopied(String node, String why) implements Fact {}
 
-        /** A node that cannot keep the audit log. */
+        /** A node that cannot write the audit log. */
         record AuditNotKept(String node, String why) implements Fact {}
 
         /**
-         * A node that did not answer when it was asked last.
+         * A node that did not respond to the latest poll.
          *
-         * @param heardMicros when it did; 0 for never
+         * @param lastSeenMicros when it last responded; 0 for never
          */
         record UnreachableNode(String node, Site site, long heardMicros) implements Fact {}
 
-        /** A disk below a node's folders; of a store's, also whether that refuses a client, and who has sent most to any store. */
+        /** A node's disk. For a store's disk, also whether it refuses backups, and the clients that have uploaded most. */
         record Disk(
                 String node,
                 HostHealthReport.Disk disk,
@@ -230,7 +230,7 @@ public final class HealthChecks {
                 List<SpaceHealthChecks.HeavySender> senders)
                 implements Fact {}
 
-        /** The bucket of a node's store, if it has one, the devices that the store serves, and who has sent most to any store. */
+        /** A store's bucket, if any, with the devices that the store serves and the clients that have uploaded most. */
         record BucketState(
                 String node,
                 Optional<HostHealthReport.BucketState> bucket,
@@ -238,38 +238,38 @@ public final class HealthChecks {
                 List<SpaceHealthChecks.HeavySender> senders)
                 implements Fact {}
 
-        /** Chunks in the index of a node's store, and how many more clients may add before its memory is full. */
+        /** The number of chunks in a store's index, and how many more fit in its memory. */
         record Index(String node, long chunks, long free) implements Fact {}
 
-        /** By how many microseconds the clocks of the nodes are ahead of the clock of one of them. */
+        /** The offset of each node's clock from that of one reference node. */
         record Clocks(Map<String, Long> ahead) implements Fact {}
 
-        /** A console that is not as it was meant to be: it {@code runs} with the node's own certificate, or not at all. */
+        /** A web console that has fallen back to the node's own certificate ({@code runs}), or has not started. */
         record Console(String node, boolean runs, String why) implements Fact {}
 
-        /** A flood at a port of a node, and the one client that has the address from which it comes. */
+        /** A flood on a node's port, and the client at its source address, if there is exactly one. */
         record Flooded(String node, Flood flood, Optional<String> client) implements Fact {}
 
-        /** A client at whose agent's address nobody has listened since then. */
+        /** A client whose agent's address accepts no connections. */
         record AgentSilent(String client, Endpoint address, long sinceMicros, boolean neverReached)
                 implements Fact {}
 
-        /** What its finder has put into words already. */
+        /** A problem that is already worded for display. */
         record Stated(Need need) implements Fact {}
 
         /** An alert that a node cannot send. */
         record UnsentAlert(String node, HostHealthReport.UnsentAlert mute) implements Fact {}
 
-        /** A certificate that ends soon. */
+        /** A certificate that expires soon. */
         record Certificate(HostHealthReport.ExpiringCertificate ending) implements Fact {}
 
         /**
          * A client that is backed up by schedule.
          *
          * @param goodMicros when its newest good backup began; 0 for never
-         * @param dueMicros when its schedule started it last, at least {@link #LATE} ago
-         * @param run what became of that start; empty when no job was made for it
-         * @param openMicros when a backup of it began that still goes on
+         * @param dueMicros its last scheduled start that is at least {@link #BACKUP_START_GRACE} ago
+         * @param run the outcome of that start; empty if no job was opened
+         * @param openMicros when its running backup began, if there is one
          */
         record Backup(
                 String client,
@@ -279,46 +279,40 @@ public final class HealthChecks {
                 Optional<Long> openMicros)
                 implements Fact {}
 
-        /** A client with backups that are dated in the future; the newest of them began then. */
+        /** A client with backups dated in the future, and the time of the newest. */
         record OfFuture(String client, long beganMicros) implements Fact {}
 
         /**
-         * A client that its schedule would have backed up since, if the active site could reach it.
+         * A client that has missed a scheduled backup because the active site cannot reach it.
          *
          * @param goodMicros when its newest good backup began; 0 for never
          */
         record Suspended(String client, long goodMicros, Site active) implements Fact {}
 
         /**
-         * A client whose newest backup is not good: it failed, or a source is missing in it.
+         * A client whose newest backup failed or lacks a source.
          *
          * @param goodMicros when its newest good backup began; 0 for never
-         * @param beganMicros when the one that is not good did
+         * @param beganMicros when the failed backup began
          */
         record NotGood(String client, long goodMicros, long beganMicros, Run run) implements Fact {}
 
-        /**
-         * A client whose newest backup is good, but for what its agent could not read.
-         *
-         * @param count files and folders
-         * @param beganMicros when that backup did
-         * @param job its id
-         */
+        /** A client whose newest backup is good, except for {@code count} files and folders that its agent could not read. */
         record LeftOut(String client, long count, long beganMicros, String job) implements Fact {}
 
         /**
-         * What has expired at a storage and cannot be deleted there, because jobs that had begun before still go on.
+         * Expired data that a storage cannot delete, because older jobs are still running.
          *
-         * @param sinceMicros when it could have been
-         * @param clients whose jobs they are
+         * @param sinceMicros when it could otherwise have been deleted
+         * @param clients the clients of those jobs
          */
         record Undeletable(String storage, Site site, long sinceMicros, List<String> clients)
                 implements Fact {}
 
-        /** A request that waits for a second person; {@code what} goes on after "asks to". */
+        /** A request that awaits a second approver. {@code what} completes the phrase "asks to". */
         record PendingApproval(UUID request, String by, String what) implements Fact {}
 
-        /** Something of data owners, about the client, owner or portal of that name. */
+        /** A data-owner issue with the named client, owner or portal. */
         record OfOwners(OwnerHealthChecks.Topic matter, String name, long micros) implements Fact {}
 
         /** The last restore of a group, after which some device lacks its settings. */
@@ -327,7 +321,7 @@ public final class HealthChecks {
         /** A client's backup is suspect, or bad without a good one after it. */
         record Marked(String client, BackupMarks.MarkedBackup backup) implements Fact {}
 
-        /** A method that cannot be brought to some agents of a site, and what came of asking each. */
+        /** A method that cannot be pushed to some agents of a site, with the result for each. */
         record NotPushed(List<Check> checks) implements Fact {}
 
         /** A security alarm. */
@@ -676,7 +670,7 @@ public final class HealthChecks {
         return TimeUnit.MICROSECONDS.convert(duration);
     }
 
-    /** To the second, UTC. */
+    /** Formats a time in UTC, to the second. */
     static String time(long micros) {
         return Instant.EPOCH
                 .plus(micros, ChronoUnit.MICROS)

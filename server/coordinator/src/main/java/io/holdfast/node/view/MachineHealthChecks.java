@@ -28,7 +28,7 @@ public final class MachineHealthChecks {
     }
 
     /**
-     * Names the clients whose machine has taken over, and has no backup yet. That is no problem of the status, whose exit code stays 0
+     * Names the clients whose machine has taken over but has no backup yet. Only a note, so that {@code status} exits with 0
      * after a healthy switchover.
      */
     public static Optional<String> note(StateQueries lookup) {

@@ -13,7 +13,7 @@ public final class MethodHealthChecks {
 
     private MethodHealthChecks() {}
 
-    /** One for each method, however many agents of the site lack it. */
+    /** Returns one fact per method, however many agents lack it. */
     public static Stream<HealthChecks.Fact> facts(List<Check> failures) {
         return failures.stream()
                 .collect(Collectors.groupingBy(Check::method, TreeMap::new, Collectors.toList()))

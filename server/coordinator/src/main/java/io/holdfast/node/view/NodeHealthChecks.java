@@ -47,10 +47,7 @@ final class NodeHealthChecks {
                 "holdfast certificates");
     }
 
-    /**
-     * The clocks that are not as most are. Between two alone nobody can say which one is right: the one ahead is
-     * named, and the other one.
-     */
+    /** Reports the clocks that deviate from the median. With only two nodes, reports the one that is ahead and names both. */
     static List<Need> clocks(Fact.Clocks f) {
         List<Map.Entry<String, Long>> sorted =
                 new TreeMap<>(f.ahead())

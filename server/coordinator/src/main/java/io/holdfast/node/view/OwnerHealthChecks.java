@@ -6,19 +6,19 @@ import io.holdfast.node.api.StatusView.Need;
 public final class OwnerHealthChecks {
     private OwnerHealthChecks() {}
 
-    /** What a {@link HealthChecks.Fact.OfOwners} is about, and what its time is. */
+    /** The kind of a {@link HealthChecks.Fact.OfOwners}, which also defines the meaning of its time. */
     public enum Topic {
-        /** An owner is not satisfied with the restore test of then. */
+        /** An owner rejected the restore test that ran at the fact's time. */
         NOT_CERTIFIED,
-        /** A good verdict on a client ends then. */
+        /** A client's restore certification expires at the fact's time. */
         TEST_DUE,
-        /** An owner wrote about a client then, and has no answer. */
+        /** An owner's message, sent at the fact's time, is unanswered. */
         ASKS,
         /** A client's owner says that it is not theirs. */
         DECLINED,
         /** An owner has clients, and nobody who can sign in. */
         ORPHANED,
-        /** The certificate of a portal ends then. */
+        /** A portal's certificate expires at the fact's time. */
         PORTAL_ENDS
     }
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Words what becomes of a pool's absent members. Pure. */
+/** The {@link HealthChecks} for absent pool members. Pure. */
 public final class PoolHealthChecks {
     private PoolHealthChecks() {}
 

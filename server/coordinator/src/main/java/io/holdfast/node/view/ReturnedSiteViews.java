@@ -7,7 +7,7 @@ import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.StateCommand;
 import java.util.Optional;
 
-/** Tells how far a site has returned after a forced failover. Pure. */
+/** Reports the reconciliation progress of a site that returns after a forced failover. Pure. */
 public final class ReturnedSiteViews {
     private ReturnedSiteViews() {}
 
@@ -19,7 +19,7 @@ public final class ReturnedSiteViews {
                 .reduce((_, later) -> later);
     }
 
-    /** What the site that was lost by a forced change has handed over. */
+    /** Returns the divergence report that the site lost in this failover has handed over, if any. */
     public static Optional<DivergenceReport> report(
             ClusterState state, StateCommand.EpochChange forced) {
         return state.reports().stream()
@@ -28,8 +28,8 @@ public final class ReturnedSiteViews {
     }
 
     /**
-     * Whether so many members of the lost site have handed over what they had that nothing which it
-     * acknowledged can be missing: what the surviving members did not have is on a majority of them.
+     * Whether a majority of the lost site's members have handed over their changes, so that no acknowledged write can be
+     * missing.
      */
     public static boolean isComplete(ClusterState state, StateCommand.EpochChange forced) {
         if (forced.parentLineage().equals(Optional.of(forced.lineage()))) {

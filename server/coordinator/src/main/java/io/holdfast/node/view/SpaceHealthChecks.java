@@ -18,20 +18,20 @@ import java.util.stream.Collectors;
 
 /** The {@link HealthChecks} for disk space, which name the clients that fill a disk or delay a bucket. Pure. */
 public final class SpaceHealthChecks {
-    /** Who has sent less than this part of a disk is not what fills it. */
+    /** A client is named only if it has uploaded at least the disk's size divided by this. */
     private static final int LITTLE = 50;
 
     private static final String SENT_MOST = ". Sent most within two weeks: ";
 
-    /** A client, by its name, that has sent much; the numbers are those of {@link Sender}. */
+    /** A client that has uploaded much, by name. The counts are those of {@link Sender}. */
     public record HeavySender(String client, long bytes, long lately, boolean revoked) {}
 
     private SpaceHealthChecks() {}
 
     /**
-     * Who has sent most to all stores together. What one site takes goes on to the other, whose store hears of no clients.
+     * Returns the top uploaders over all stores, because a replica's store does not know which clients its data came from.
      *
-     * @param revoked ids of clients
+     * @param revoked the ids of revoked clients
      */
     public static List<HeavySender> senders(
             ClusterState state, Collection<HostHealthReport> nodes, Set<String> revoked) {
@@ -76,7 +76,7 @@ public final class SpaceHealthChecks {
                 .toList();
     }
 
-    /** The end of a warning: those that have sent at least so much, and what to do. Empty where nobody has. */
+    /** Returns a warning's suffix with the clients that uploaded at least {@code minBytes}, and advice; empty if there are none. */
     static String whoHasSent(List<HeavySender> senders, long atLeast) {
         String who =
                 senders.stream()
@@ -96,7 +96,7 @@ public final class SpaceHealthChecks {
                         + ". Limit a client with a quota; revoke a compromised one (runbook \"Compromised client\")";
     }
 
-    /** For somebody who may not see all clients. */
+    /** Removes the client names from a warning, for users who may not see all clients. */
     public static Need withoutClients(Need need) {
         int from = need.what().indexOf(SENT_MOST);
         return from < 0
@@ -107,10 +107,10 @@ public final class SpaceHealthChecks {
 
     static Optional<Need> disk(Fact.Disk f, long nowMicros) {
         HostHealthReport.Disk disk = f.disk();
-        // Two gigabytes, but of a small disk a tenth, and of a large one a hundredth.
+        // 2 GB, but at most 10% and at least 1% of the disk.
         long low =
                 Math.max(disk.totalBytes() / 100, Math.min(2_000_000_000L, disk.totalBytes() / 10));
-        // A fifth more: the store refuses clients before that is reached.
+        // Add a 20% margin, because the store refuses clients before that limit is reached.
         boolean isLow = disk.freeBytes() < low + low / 5;
         boolean fills =
                 disk.fullMicros() != 0
