@@ -33,7 +33,7 @@ final class FailedFetches {
                         + KEPT
                         + ". A member that is to leave waits for it; to continue without, stop that member: such backups then need the other site");
 
-        /** Whether a backup that somebody counts on may not be whole. */
+        /** Whether a backup that is still needed may be incomplete. */
         final boolean hurts;
 
         final String sentence;
@@ -45,11 +45,11 @@ final class FailedFetches {
     }
 
     /**
-     * What came of a pass, for display; each sentence goes on from the member's name.
+     * The outcome of a pass, for display. Each message is a sentence without its subject, the member's name.
      *
-     * @param damage of backups that may not be whole
-     * @param notes of pieces that nobody counts on
-     * @param barsChange whether a change of the pool must wait
+     * @param damage messages about backups that may be incomplete
+     * @param notes messages about pieces that are no longer needed
+     * @param blocksChange whether a change of the pool must wait
      */
     record Summary(List<String> damage, List<String> notes, boolean barsChange) {
         static final Summary NONE = new Summary(List.of(), List.of(), false);
@@ -72,17 +72,17 @@ final class FailedFetches {
         this.givenUp = record.givenUp().keySet();
     }
 
-    /** Nobody has given some of its frames. */
+    /** Records that no source supplied some frames of the piece. */
     void lacks(PieceHeader piece) {
         note(piece, record.counts(piece) ? Kind.LOST : Kind.NOBODYS);
     }
 
-    /** Nobody has given one of its nodes, which stops all marks. */
+    /** Records that no source supplied one of the piece's manifest nodes, which blocks all garbage collection marks. */
     void lacksNode(PieceHeader piece) {
         withoutNodes.add(piece.record(), record.kind(piece, now));
     }
 
-    /** Why no mark can be made, going on from the member's name. */
+    /** Explains why no mark is possible. The text follows the member's name. */
     String ofLostNodes() {
         return "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is garbage"
                 + (withoutNodes.isEmpty() ? "" : ": those of " + withoutNodes.which())
@@ -91,7 +91,7 @@ final class FailedFetches {
                         : ". To repair: holdfast verify --heal. " + withoutNodes.remedy());
     }
 
-    /** Its client has no space here. */
+    /** Records that the piece was deferred because its client has no space left on this member. */
     void putOff(PieceHeader piece) {
         if (!record.isRevoked(piece)) {
             note(piece, Kind.NO_ROOM);
@@ -117,23 +117,24 @@ final class FailedFetches {
         }
     }
 
-    /** Whether a piece is one of them. */
     boolean has(ChunkId piece) {
         return noted.contains(piece);
     }
 
-    /** Whether it is no news that this member has not got a piece. */
+    /** Whether the piece's absence is already accounted for: its fetch failed, or an operator gave it up. */
     boolean explains(ChunkId piece) {
         return noted.contains(piece) || givenUp.contains(piece);
     }
 
     /**
-     * Who leaves may have the only chunks of a piece: one that was put off, or that lacks some while a member is silent. And who
-     * joins without room for a client is too small for its next backup. Nobody can end a piece under a lock or a hold; so for a revoked client's, a
-     * member that is taken out while it is silent counts as lost.
+     * Summarizes the failures, and decides whether they block a change of the pool.
      *
-     * @param everybody whether all members have answered
-     * @param leaverAnswers whether one that is to go has
+     * <p>A leaving member may have the only chunks of a piece that was deferred, or that is incomplete while a member is
+     * unreachable. A joining member without space for a client is too small for that client's next backup. A revoked client's
+     * locked or held piece cannot be expired, so for such a piece a member that is removed while unreachable counts as lost.
+     *
+     * @param allAnswered whether all members have answered
+     * @param leaverAnswers whether a leaving member has answered
      */
     Summary told(boolean everybody, boolean leaverAnswers) {
         boolean parting = !pool.goal().members().containsAll(pool.members());

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
     private static final long LEAST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** One that kept its caller waiting is passed over for so many times as long. */
+    /** A failed store is skipped for this multiple of the time that it kept its caller waiting. */
     private static final int PAUSES = 10;
 
     private final Supplier<Map<String, FrameRepairer.RemoteStore>> stores;
@@ -37,7 +37,7 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
 
     private record Failure(long until, IOException why) {}
 
-    /** @param stores at any time, by a name for people, in the order in which they are asked */
+    /** @param stores supplies the current stores by display name, in query order */
     public FallbackStoreChain(Supplier<Map<String, FrameRepairer.RemoteStore>> stores) {
         this(stores, System::nanoTime);
     }
@@ -48,7 +48,7 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
         this.stores = stores;
     }
 
-    /** What the taker of a frame has thrown: no store's fault. */
+    /** Wraps an exception of the sink, so that it is not counted as a failure of the store. */
     private static final class NotTaken extends UncheckedIOException {
         private static final long serialVersionUID = 1;
 
@@ -57,7 +57,7 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
         }
     }
 
-    /** @throws IOException when something is left, and a store has not answered */
+    /** @throws IOException if frames remain unread and a store has not answered */
     @Override
     public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
         Set<ChunkId> left = new LinkedHashSet<>(ids);
@@ -121,7 +121,7 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
         }
     }
 
-    /** While a store is in a pool, the other members and then the other site; else that alone. */
+    /** Returns the source for repairs: the other members while the store is pooled, then the other site. */
     static FrameRepairer.RemoteStore forMending(
             Supplier<Map<String, FrameRepairer.RemoteStore>> members,
             FrameRepairer.RemoteStore far,

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a member in its pool's compute grid, and does the jobs that come from there. The oldest member of a grid begins the tasks
- * that repeat. A member that gets no job in time does that work unasked, so its store never depends on the grid. Thread-safe.
+ * Keeps a member in its pool's compute grid, and runs the grid's jobs. The oldest member of a grid starts the periodic tasks. A
+ * member that gets no job in time runs that work itself, so its store never depends on the grid. Thread-safe.
  */
 public final class PoolGridMembership implements PoolService.Grid, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolGridMembership.class);
@@ -45,7 +45,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     /** A member that has not answered through the grid by then is asked directly. */
     private static final Duration PROMPT = Duration.ofSeconds(2);
 
-    /** So long a member waits for a job that is due. */
+    /** How long a member waits for a due job before it runs the work itself. */
     static final Duration OVERDUE = Duration.ofSeconds(10);
 
     /** Starts a grid, as {@code GridEngine} does. */
@@ -61,7 +61,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().daemon().name("pool-timer").factory());
 
-    /** Never interrupted: files would close. */
+    /** Never interrupted, because an interrupt closes file channels. */
     private final ExecutorService threads =
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("pool-", 1).factory());
 
@@ -93,7 +93,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         running.add(() -> rebalancer.running().stream().toList());
     }
 
-    /** Runs the scrub, whose own timer must yield, while this storage is in a pool. */
+    /** Schedules the scrub while this storage is in a pool. The scrubber's own timer must then yield. */
     public void scrubs(StoreScrubber scrub) {
 
         repeats(TaskKind.SCRUB, () -> rebalancer.isPooled() ? scrub.readThrough() : OVERDUE);
@@ -113,7 +113,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
                 });
     }
 
-    /** Lets marks, sweeps and verifications come as jobs. */
+    /** Registers the workers for mark, sweep and verify jobs. */
     public void collects(GcService collector) {
         for (TaskKind kind : List.of(TaskKind.MARK, TaskKind.SWEEP, TaskKind.VERIFY)) {
             workers.put(kind, (_, order, progress) -> collector.job(self, order, progress));
@@ -121,7 +121,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         running.add(collector::running);
     }
 
-    /** As {@link ComputeGrid#execute}; without a grid, no job is done. */
+    /** Like {@link ComputeGrid#execute}, but returns a failed task if this member is in no grid. */
     public GridTask execute(TaskKind kind, byte[] order, Collection<String> members) {
         ComputeGrid now = grid;
         if (now != null) {
@@ -133,9 +133,9 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     }
 
     /**
-     * Begins to follow the cluster state, once this storage has company.
+     * Starts following the cluster state, if this storage is pooled.
      *
-     * @param between two rounds, at any time
+     * @param interval supplies the current delay between rounds
      */
     public synchronized void follow(Supplier<Duration> between) {
         if (!begun && !closed && rebalancer.isPooled()) {
@@ -152,7 +152,11 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         }
     }
 
-    /** Begins what is due. @return what of that this member does unasked */
+    /**
+     * Starts the tasks that are due.
+     *
+     * @return the completion of the work that this member runs without a grid job
+     */
     synchronized CompletableFuture<Void> tick() {
         List<CompletableFuture<Void>> own = new ArrayList<>();
         try {
@@ -169,7 +173,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
                 });
             }
         } catch (RuntimeException e) {
-            LOG.warn("The pool's tasks continue later", e);
+            LOG.warn("Could not start the pool's tasks; will retry", e);
         }
         return CompletableFuture.allOf(own.toArray(CompletableFuture<?>[]::new));
     }
@@ -179,9 +183,9 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         return now == null ? List.of() : now.present();
     }
 
-    // ---------------------------------------------------------------- who is there
+    // Membership
 
-    /** Asks the others how far they are, and then lets into the grid those who belong there. */
+    /** Polls the sync status of the other members, and updates the grid's membership. Returns the delay until the next poll. */
     private Duration listen() {
         Optional<PoolResource> pool = rebalancer.pool();
         Map<String, String> hosts = new TreeMap<>();
@@ -223,7 +227,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
             grid = starter.start(hosts, this::work);
         } catch (IOException e) {
             if (!trouble.equals(e.toString())) {
-                LOG.warn("The pool's grid does not start: {}", e.getMessage());
+                LOG.warn("Could not start the pool's grid: {}", e.getMessage());
             }
             trouble = e.toString();
         }
@@ -238,7 +242,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         return worker.work(kind, order, progress);
     }
 
-    /** What those of these members say that are in this one's grid. */
+    /** Queries the status of the given members that are in this member's grid. */
     private Map<String, StandingReply> throughGrid(List<PoolMap.Member> members) {
         List<String> present = present();
         List<String> asked =
@@ -260,7 +264,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
                     heard.put(node, StandingReply.parseFrom(said.get()));
                 }
             } catch (InvalidProtocolBufferException e) {
-                LOG.debug("Storage {} is asked directly", node, e);
+                LOG.debug("Invalid grid reply from storage {}; querying it directly", node, e);
             }
         }
         return heard;
@@ -278,7 +282,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         return heard;
     }
 
-    // ---------------------------------------------------------------- what it says
+    // Status
 
     private StandingReply standing() {
         return rebalancer.standing().reply().setGrid(ownGrid()).build();

@@ -37,27 +37,27 @@ import org.jspecify.annotations.Nullable;
 
 /** The client with which the leader or another member calls a pool member. Calls block. Thread-safe. */
 public final class PoolMemberClient {
-    /** Pieces in one question or answer. */
+    /** The maximum number of pieces in one request or reply. */
     static final int MAX_PIECES = 10_000;
 
-    /** Nodes in one answer. */
+    /** The maximum number of manifest nodes in one reply. */
     static final int MAX_NODES = 4096;
 
     private final Channel channel;
     private final Supplier<RequestContext> contexts;
 
-    /** Over a channel, which stays the caller's. */
+    /** The caller keeps ownership of the channel. */
     public PoolMemberClient(Channel channel, Supplier<RequestContext> contexts) {
         this.channel = channel;
         this.contexts = contexts;
     }
 
     /**
-     * What a member says of itself.
+     * A member's sync status and one page of its pieces.
      *
-     * @param pieces some of its PIECE frames, in the order of its log
-     * @param whole those of them of which it has its share
-     * @param after where to go on
+     * @param pieces PIECE frames, in the order of the member's log
+     * @param complete the indexes of the pieces of which the member has its share
+     * @param after where the next page starts
      */
     record Page(
             UUID store,
@@ -66,7 +66,7 @@ public final class PoolMemberClient {
             BitSet whole,
             LogPosition after) {}
 
-    /** Takes some ids. */
+    /** Receives batches of frame ids. */
     interface Ids {
         void accept(List<ChunkId> ids) throws IOException;
     }
@@ -75,7 +75,10 @@ public final class PoolMemberClient {
         return new StorageClient(channel, contexts, StorageClient.Options.DEFAULT);
     }
 
-    /** A PIECE frame that it can read. Pins nothing: else what has expired would stay there for as long as anybody lacks it. */
+    /**
+     * Reads a PIECE frame; empty if it is missing or corrupt. Pins nothing, or an expired piece would stay on the member for as
+     * long as another member lacks it.
+     */
     public Optional<PieceHeader> piece(ChunkId id) throws RemoteException {
         try {
             return storage().piece(id).map(StoredPiece::header);
@@ -87,19 +90,18 @@ public final class PoolMemberClient {
         }
     }
 
-    /** All its PIECE frames; any storage tells them. */
+    /** Lists all PIECE frames of the storage, which need not be pooled. */
     public List<ChunkId> pieces() throws IOException {
         List<ChunkId> all = new ArrayList<>();
         var _ = pages(null, page -> all.addAll(page.pieces()));
         return all;
     }
 
-    /** How far it is. */
     public PoolSyncStatus standing() throws RemoteException {
         return page(LogPosition.START, 0).standing();
     }
 
-    /** The same, with its grid and its running tasks. */
+    /** Returns the member's sync status, grid membership and running tasks. */
     public StandingReply report(Duration deadline) throws RemoteException {
         try {
             return PoolGrpc.newBlockingStub(channel)
@@ -110,7 +112,7 @@ public final class PoolMemberClient {
         }
     }
 
-    /** How far all members are that it can ask, by node. */
+    /** Returns the sync status of all members that this member can reach, by node. */
     public Map<String, PoolSyncStatus> census() throws RemoteException {
         try {
             return PoolGrpc.newBlockingStub(channel)
@@ -158,7 +160,7 @@ public final class PoolMemberClient {
         void accept(Page page) throws IOException;
     }
 
-    /** Lists its pieces, from the start where its store is another one than the cursor's. */
+    /** Lists the member's pieces after the cursor, or from the start if the cursor belongs to another store. */
     Cursor pages(@Nullable Cursor from, Pages each) throws IOException {
         Cursor at = from;
         while (true) {
@@ -175,7 +177,7 @@ public final class PoolMemberClient {
         }
     }
 
-    /** Hands on the ids of the nodes that it has below some pieces. */
+    /** Streams the ids of the manifest nodes that the member has below the given pieces. */
     void nodes(List<ChunkId> pieces, Ids sink) throws IOException {
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();

@@ -58,7 +58,10 @@ import org.slf4j.LoggerFactory;
 public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
 
-    /** After a pass that must be repeated, it rests {@link RebalancePassRunner#RESTS} times as long as that took, but no longer than this. */
+    /**
+     * Caps the backoff after a pass that must be repeated, which is {@link RebalancePassRunner#BACKOFF_FACTOR} times its
+     * duration.
+     */
     private static final Duration MOST_REST = Duration.ofMinutes(1);
 
     private final String self;
@@ -83,18 +86,16 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     private volatile RebalanceResult result = RebalanceResult.NONE;
     private volatile boolean healing;
 
-    /** Set by a mark that has brought nodes: chunks may have been hidden below them. */
+    /** Set when a mark fetched or missed manifest nodes, which may refer to chunks not seen before. */
     private volatile boolean lookAgain;
 
-    /** How far it is, and of which of its pieces it has its share. */
+    /** The member's sync status, and a test for whether it has its share of a piece. */
     record Progress(PoolSyncStatus standing, Predicate<ChunkStore.TailEntry> whole) {}
 
     /**
-     * Not running.
-     *
      * @param self the id in this storage's certificate
-     * @param far the other site's store or pool
-     * @param writers how many sessions may commit here
+     * @param otherSite the other site's store or pool
+     * @param writers supplies the number of sessions that may commit here
      */
     public PoolRebalancer(
             String self,
@@ -129,7 +130,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         this.clock = clock;
     }
 
-    /** The pool, unless this storage is all of it, or no member. */
+    /** Returns the pool; empty if this storage is its only member, or not a member. */
     Optional<PoolResource> pool() {
         return record.pool()
                 .filter(pool ->
@@ -168,9 +169,8 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return found.stream().findFirst();
     }
 
-    // ---------------------------------------------------------------- what it says
+    // Status
 
-    /** How far it is. */
     public PoolSyncStatus standing() {
         return now().standing();
     }
@@ -187,7 +187,8 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         boolean level = looked && !stuck && !last.arrears().barsChange();
         boolean hurt = stuck || looked && !last.hurts().isEmpty();
         return new Progress(
-                // The writers last: one that comes later finds the same pool, or a newer one.
+                // Read the writers last: a session that starts later sees the same pool, or a newer
+                // one.
                 new PoolSyncStatus(mark, level, level && last.drained(), hurt, writers.getAsInt()),
                 piece ->
                         level
@@ -196,12 +197,12 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                                 && !last.skipped().contains(piece.id()));
     }
 
-    /** Only a look at all pieces tells whether one of them needs a damaged frame. */
+    /** New damage requires a full scan, to learn whether any piece needs a damaged frame. */
     private boolean hasNewDamage(RebalanceResult since) {
         return store.damagedFrames() > 0 && store.damageFound() != since.damage();
     }
 
-    /** What is wrong with the pool's backups as this member sees it, a sentence each. Of a silent one, only the first other one tells. */
+    /** Describes the problems with the pool's backups. Only the first reachable member reports unreachable ones. */
     public List<String> sentences() {
         Optional<PoolResource> pool = pool();
         if (pool.isEmpty()) {
@@ -225,7 +226,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return sentences;
     }
 
-    /** What it has not got of pieces that nobody counts on, a sentence each. */
+    /** Describes what this member lacks of pieces that are no longer needed. */
     public List<String> notes() {
         return isPooled() ? ofSelf(result.arrears().notes()) : List.of();
     }
@@ -238,7 +239,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return silent.contains(node);
     }
 
-    /** Why nothing may be swept, as far as was heard last. */
+    /** Returns the reasons why no sweep may run, according to the last poll. */
     public List<String> pins() {
         RebalanceResult last = result;
         List<String> pins = new ArrayList<>();
@@ -272,8 +273,8 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     }
 
     /**
-     * Not on a piece that has expired, or that nobody vouches for: the session would pin it here, while the others sweep their shares.
-     * Whether this member has its share of a piece is proved when the backup names it.
+     * Refuses an expired or unlisted piece: the session would pin it here, while the other members sweep their shares. This
+     * member's share of a piece is verified later, when the backup refers to it.
      */
     @Override
     public boolean mayBuildOn(PieceHeader piece) {
@@ -283,7 +284,10 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                         && record.wordOn(piece) == StorageClusterStateView.PieceStatus.VOUCHED;
     }
 
-    /** The PIECE frames of which it should have a share by now: those that the cluster state names, and older ones that it has. */
+    /**
+     * Returns the PIECE frames of which this member should have a share: those in the cluster state, and older ones in its
+     * store.
+     */
     public Set<ChunkId> expected() {
         if (pool().filter(pool -> pool.map().nodes().contains(self)).isEmpty()) {
             return Set.of();
@@ -293,9 +297,9 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return pieces;
     }
 
-    // ---------------------------------------------------------------- marks
+    // Garbage collection
 
-    /** Asks all members anew, and takes from them the roots and nodes that this store lacks. */
+    /** Polls all members again, and fetches from them the roots and nodes that this store lacks. */
     @Override
     public Marking beforeMark(Set<ChunkId> expired, EndedJobPieces ended) throws IOException {
         if (!record.isRead()) {
@@ -359,14 +363,14 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return new Shared(share(pool), confirmed.keySet(), kept);
     }
 
-    /** The pieces for which a member may have left without handing over its share. */
+    /** Whether a member may have left without handing over its share of the piece. */
     private boolean mayLack(PieceHeader piece, StorageClusterStateView.Ended over) {
         return !over.wants(piece, clock.instant())
                 || record.isRevoked(piece)
                 || !record.counts(piece);
     }
 
-    /** Fetches from other members, or else the other site. Missing chunks of a piece whose fetch failed are already known. */
+    /** Creates a fetcher that tries other members, then the other site. A piece that failed before does not count as new damage. */
     private RebalanceFetcher fetching(
             PoolResource pool, Predicate<PieceHeader> wanted, FrameSet seen, FailedFetches failed) {
         Consumer<PieceHeader> onLack =
@@ -397,9 +401,13 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return id -> pool.goal().isOwner(self, id.prefix());
     }
 
-    // ---------------------------------------------------------------- rounds
+    // Rounds
 
-    /** Makes a pass. @return the pause after it, {@code usual} at least */
+    /**
+     * Runs one pass.
+     *
+     * @return the delay before the next one, at least {@code interval}
+     */
     Duration round(Duration usual) {
         long began = System.nanoTime();
         working.lock();
@@ -421,7 +429,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         }
     }
 
-    /** How far the round is that runs now. */
+    /** Returns the progress of the current round, if one is running. */
     Optional<RunningTask> running() {
         return working.isLocked() && isPooled() ? Optional.of(passes.progress) : Optional.empty();
     }
@@ -436,14 +444,18 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         }
     }
 
-    /** Asks the other members directly how far they are: there, nobody can answer for another. */
+    /** Polls the other members directly, where, unlike in the grid, no member can answer for another. */
     Map<String, PoolSyncStatus> listen(PoolResource pool) {
         return statuses(listen(pool, Map.of()));
     }
 
-    /** The same, but for those that have just answered through the grid. @return all answers */
+    /**
+     * Polls the members that have not just answered through the grid.
+     *
+     * @return all replies, including those from the grid
+     */
     Map<String, StandingReply> listen(PoolResource pool, Map<String, StandingReply> inGrid) {
-        // A member is of no use in the grid while its storage's port is out of reach.
+        // Ignore the grid reply of a member whose storage port is unreachable.
         Map<String, StandingReply> answers =
                 ask(
                         pool.members(),
@@ -458,7 +470,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return answers;
     }
 
-    /** What is {@code known}, and what the rest of these members answer; without this one. */
+    /** Returns the {@code known} replies plus those of the remaining members, excluding this one. */
     Map<String, StandingReply> ask(
             List<PoolMap.Member> members, Map<String, StandingReply> known, Duration deadline) {
         Map<String, StandingReply> answers = new HashMap<>(known);
@@ -477,7 +489,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                                                     .report(deadline))
                             .given());
         } catch (RemoteException e) {
-            LOG.debug("The other members were not asked", e);
+            LOG.debug("Could not query the other members", e);
         }
         return answers;
     }
@@ -486,7 +498,11 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return Map.copyOf(Maps.transformValues(answers, PoolSyncStatus::of));
     }
 
-    /** Fetches all that this member lacks. From one thread at a time. @return whether it has it now */
+    /**
+     * Fetches all that this member lacks. Call from one thread at a time.
+     *
+     * @return whether nothing is missing now
+     */
     boolean pass() {
         Optional<PoolResource> known = pool().filter(pool -> pool.goal().nodes().contains(self));
         if (known.isEmpty()) {

@@ -28,7 +28,10 @@ import java.util.stream.Collectors;
  * member may have ({@link FailedFetches}), and nothing on that member's disk is deleted.
  */
 public final class PoolRebuildRules {
-    /** For so long one leader must have seen no obstacle. After an outage, machines and links do not return all at once. */
+    /**
+     * How long one leader must have seen no obstacle before it evicts. After an outage, machines and links do not all return at
+     * once.
+     */
     static final Duration CONFIRM = Duration.ofMinutes(10);
 
     private static final int MOST_NAMED = 10;
@@ -41,21 +44,21 @@ public final class PoolRebuildRules {
         UNREACHABLE,
         /** A failover, switchover or storage failover is not finished. */
         CHANGING,
-        /** It knows of damage, or its own pool is not steady and complete. */
+        /** The other site has known damage, or its own pool is not steady and complete. */
         UNSOUND,
         SOUND
     }
 
-    /** A backup of the pool that the other site was not seen to have, and that nobody has expired. */
+    /** An unexpired backup of the pool that is not known to be at the other site. */
     public record Unreplicated(UUID backup, String client, Instant began) {}
 
     /**
-     * What the leader has just seen.
+     * The leader's latest view of the pool.
      *
-     * @param answering the members, also evicted ones, that have answered it
-     * @param heardByMembers the members that have answered one of those
-     * @param keptOnlyHere how many backups have expired at the other site alone
-     * @param oldNodes those that run a release which would undo an eviction
+     * @param answering the members, including evicted ones, that answered the leader
+     * @param heardByMembers the members that answered an answering member
+     * @param keptOnlyHere how many backups have expired at the other site only
+     * @param oldNodes the nodes whose release would undo an eviction
      */
     public record Observation(
             Map<String, StoreStatus> answering,
@@ -64,7 +67,7 @@ public final class PoolRebuildRules {
             List<Unreplicated> unreplicated,
             long keptOnlyHere,
             Set<String> oldNodes) {
-        /** Counts a member whose store has failed as away, whoever hears it. */
+        /** Counts a member whose store has failed as absent, even if it answers. */
         public Observation {
             Set<String> failed = Maps.filterValues(answering, StoreStatus::failed).keySet();
             heardByMembers = Set.copyOf(Sets.difference(heardByMembers, failed));
@@ -73,17 +76,17 @@ public final class PoolRebuildRules {
     }
 
     /**
-     * What the pool's device says.
+     * The settings of the pool's device.
      *
-     * @param members that it names at the pool's site
+     * @param members the configured members at the pool's site
      * @param rebuildAfter empty for never
      */
     public record Settings(List<String> members, Optional<Duration> rebuildAfter) {}
 
     /**
-     * The pool's absent members from now on, by node.
+     * Computes the new list of absent members, sorted by node.
      *
-     * @param waited by node, for how long this leader has had it {@link State#WAITING} without a break
+     * @param waited how long this leader has continuously seen each node {@link State#WAITING}
      */
     public static List<AbsentMember> next(
             PoolResource pool,
@@ -101,7 +104,7 @@ public final class PoolRebuildRules {
             if (known.filter(AbsentMember::isEvicted).isPresent()) {
                 evicted(pool, known.get(), seen).ifPresent(next::add);
             } else if (anyAnswers && pool.goal().nodes().contains(node) && isAway(node, seen)) {
-                // While the whole pool is unreachable, no member's time runs.
+                // No absence is timed while the whole pool is unreachable.
                 Instant since =
                         known.map(AbsentMember::since).orElse(now.truncatedTo(ChronoUnit.SECONDS));
                 Optional<String> obstacle = obstacle(pool, settings, since, seen);
@@ -120,7 +123,7 @@ public final class PoolRebuildRules {
         return next;
     }
 
-    /** The members that a pool is to have: those that its device names, but for evicted ones. Never none. */
+    /** Returns the pool's target members: the configured ones that are not evicted. Never empty. */
     public static List<PoolMap.Member> goal(
             PoolResource pool, List<PoolMap.Member> named, List<AbsentMember> absent) {
         List<PoolMap.Member> members = new ArrayList<>(named);
@@ -153,7 +156,10 @@ public final class PoolRebuildRules {
         return Optional.of(new AbsentMember(member.node(), state, member.since(), ""));
     }
 
-    /** The texts hold no figure that changes by itself: each change is written to the log. */
+    /**
+     * Returns why no member may be evicted. The texts contain no fluctuating numbers, because each change is written to the
+     * log.
+     */
     private static Optional<String> obstacle(
             PoolResource pool, Settings settings, Instant since, Observation seen) {
         if (settings.rebuildAfter.isEmpty()) {
@@ -191,7 +197,7 @@ public final class PoolRebuildRules {
         };
     }
 
-    /** A backup that began after the member had gone sent it nothing. */
+    /** Objects if the absent member may have the only copy of a backup. Backups that began after it left sent it nothing. */
     private static Optional<String> onlyCopies(Instant since, Observation seen) {
         List<Unreplicated> older =
                 seen.unreplicated.stream()
@@ -216,7 +222,10 @@ public final class PoolRebuildRules {
                         "its disk has part of the backups that only this site keeps; see holdfast retention show");
     }
 
-    /** Shares are equal, so the average of those that answer tells the size of the others. A tenth of each disk is to stay free. */
+    /**
+     * Objects if the remaining members lack space. Shares are equal, so the average of the reachable members estimates the
+     * others. A tenth of each disk must stay free.
+     */
     private static Optional<String> noRoom(
             PoolResource pool, List<String> holders, Map<String, StoreStatus> answering) {
         List<String> takers = pool.goal().nodes().stream().filter(answering::containsKey).toList();

@@ -40,7 +40,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** The read-only gRPC service Pool, which a member offers to other members and the leader. Pins nothing. Thread-safe. */
 public final class PoolService extends PoolGrpc.PoolImplBase {
-    /** The roles to serve this to. */
+    /** The peer roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -50,21 +50,21 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     private final Grid grid;
     private final RequestContextCheck check;
 
-    /** One for each other member's rounds, and one for its mark. */
+    /** Limits concurrent manifest walks: one for each member's rounds, and one for its mark. */
     private final Semaphore walks = new Semaphore(2 * PoolMap.MAX_MEMBERS);
 
-    /** A member's place in its grid. */
+    /** A member's view of its compute grid. */
     public interface Grid {
-        /** How far the members are that stay, by node; without those that do not answer. Blocks. */
+        /** Returns the sync status of the reachable members that stay in the pool, by node. Blocks. */
         Map<String, PoolSyncStatus> census();
 
-        /** Who is in its grid, and what runs on its store; empty where it cannot have one. */
+        /** Returns the grid's members and the tasks running on this store; empty if this storage cannot have a grid. */
         default Optional<GridStanding> gridStanding() {
             return Optional.empty();
         }
     }
 
-    /** Serves what stays the caller's. */
+    /** The caller keeps ownership of the arguments. */
     public PoolService(
             ChunkStore store, PoolRebalancer rebalancer, Grid grid, RequestContextCheck check) {
         this.grid = grid;
@@ -78,7 +78,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         try {
             var _ = check.acceptStale(request.getContext());
             if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
-                throw RpcErrors.refused("Backups are listed from a position from 0:0 on", "");
+                throw RpcErrors.refused("The position from which to list backups must not be negative", "");
             }
             replies.onNext(
                     standing(
@@ -128,7 +128,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
             replies.onError(
                     RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
-                            "This storage walks its manifests for many others",
+                            "This storage is busy listing manifests for other members",
                             "Try again later",
                             null));
             return;
@@ -144,10 +144,10 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         } finally {
             walks.release();
         }
-        replies.onCompleted(); // only now: who has asked may ask again at once
+        replies.onCompleted(); // only after the release: the caller may ask again at once
     }
 
-    /** A node that is damaged here is named all the same: who asks then knows that it is one. */
+    /** Also lists nodes that are damaged here, so that the caller knows that they are nodes. */
     private void walk(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies)
             throws IOException {
         ClientVisibleFrames.Frames frames = store.frames(UUID.randomUUID());

@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The sync progress of a pool member, and what follows from that of all members. Pure.
+ * The sync progress of a pool member, and the decisions based on the progress of all members. Pure.
  *
- * @param pool the {@link #mark} of the pool as it obeys it; all else is said of that
- * @param level it has its share of all pieces that it knew of when it looked last, but for {@link FailedFetches} that hold up nothing
- * @param drained and it looked after those who leave had stopped taking frames
- * @param hurt it knows of a backup's frame that it should have, and has not got
- * @param writers sessions that may commit
+ * @param pool the {@link #mark} of the pool version that the member follows, to which the other components refer
+ * @param inSync whether it has its share of all pieces known at its last scan, except for non-blocking {@link FailedFetches}
+ * @param drained whether, in addition, that scan began after the leaving members had stopped accepting frames
+ * @param damaged whether it is known to lack a backup's frame that it should have
+ * @param writers the number of sessions that may commit
  */
 public record PoolSyncStatus(
         String pool, boolean level, boolean drained, boolean hurt, int writers) {
@@ -39,15 +39,15 @@ public record PoolSyncStatus(
                 .setWriters(writers);
     }
 
-    /** Equal for members that agree on a pool. */
+    /** Returns a fingerprint of the pool, which is equal on members that have the same version of it. */
     public static String mark(PoolResource pool) {
         return Frame.id(pool.print().getBytes(StandardCharsets.UTF_8)).toString();
     }
 
     /**
-     * The pool's next step; the same pool while it has to wait.
+     * Returns the pool after its next transition, or unchanged if it must wait.
      *
-     * @param heard of the members that answer, by node
+     * @param statuses the status of each reachable member, by node
      */
     public static PoolResource next(PoolResource pool, Map<String, PoolSyncStatus> heard) {
         String mark = mark(pool);
@@ -66,7 +66,7 @@ public record PoolSyncStatus(
         return level.stream().allMatch(PoolSyncStatus::drained) ? pool.drained() : pool;
     }
 
-    /** Whether no member that leaves can take part in a commit any more, as far as it answers. */
+    /** Whether no reachable leaving member can still take part in a commit. */
     public static boolean areLeaversQuiet(PoolResource pool, Map<String, PoolSyncStatus> heard) {
         String mark = mark(pool);
         return pool.leaving().stream()
@@ -76,7 +76,7 @@ public record PoolSyncStatus(
                 .allMatch(one -> one.pool.equals(mark) && one.writers == 0);
     }
 
-    /** The silent members of which one tells people: none, unless it is the first that answers. */
+    /** Returns the unreachable members that {@code node} should report: none, unless it is the first reachable member. */
     static List<String> toldBy(String node, PoolResource pool, Predicate<String> isSilent) {
         boolean first =
                 pool.members().stream()
@@ -106,7 +106,7 @@ public record PoolSyncStatus(
         return reasons;
     }
 
-    /** Why the pool is not known to have all its backups whole; empty when it is. */
+    /** Returns the reasons why some backups of the pool may be incomplete; empty if all are known to be complete. */
     public static List<String> doubts(PoolResource pool, Map<String, PoolSyncStatus> heard) {
         List<String> reasons = unsettled(pool, heard);
         return !reasons.isEmpty()

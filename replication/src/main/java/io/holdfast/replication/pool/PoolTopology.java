@@ -7,11 +7,14 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Which of the grids that a pool's members report is the pool's. For display: no decision rests on it. Pure. */
+/** Picks the pool's main grid among those that its members report. For display only. Pure. */
 public final class PoolTopology {
     private PoolTopology() {}
 
-    /** The members of the largest one; of equal ones, that with the lowest name, since the others will move to it. */
+    /**
+     * Returns the members of the largest grid. In a tie, the grid with the lowest member name wins, since the others will join
+     * it.
+     */
     public static Set<String> grid(Collection<StandingReply> reports) {
         return reports.stream()
                 .<NavigableSet<String>>map(one -> new TreeSet<>(one.getGrid().getMembersList()))

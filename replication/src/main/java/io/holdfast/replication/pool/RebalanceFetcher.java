@@ -41,22 +41,24 @@ final class RebalanceFetcher implements AutoCloseable {
 
     /** Where frames come from. */
     interface FrameSupplier {
-        /** The other members. */
         FrameRepairer.RemoteStore near();
 
-        /** The other site. */
         FrameRepairer.RemoteStore far();
 
-        /** Told before the other site is asked: this site lacks something of a piece. */
+        /** Called before the other site is queried, when this site lacks frames of the piece. */
         void lacks(PieceHeader piece);
 
-        /** At whose cost a piece is fetched. */
+        /** Returns the id of the budget to which a fetch of the piece is charged. */
         UUID payer(PieceHeader piece);
 
-        /** The space that it may take of this store. */
+        /** Returns the payer's space budget in this store. */
         FrameRepairer.Budget budget(UUID payer);
 
-        /** Waits as long as the rate asks for so many bytes. @throws IOException when the pass is to end */
+        /**
+         * Blocks until the rate limit allows this many bytes.
+         *
+         * @throws IOException if the pass must stop
+         */
         void pace(int bytes) throws IOException;
     }
 
@@ -69,25 +71,24 @@ final class RebalanceFetcher implements AutoCloseable {
     private final ClientVisibleFrames.Frames frames;
     private final FailedFetches failed;
 
-    /** The payers that have no space here. */
+    /** The payers whose budget in this store is exhausted. */
     private final Set<UUID> cramped = new HashSet<>();
 
-    /** Of the client that it works for now. */
+    /** The budget of the client whose pieces are being fetched. */
     private FrameRepairer.Budget budget = (_, _) -> false;
 
-    /** Frames that were fetched. */
     long fetched;
 
-    /** Frames that nobody gave. */
+    /** The number of frames that no source supplied. */
     private long lacking;
 
-    /** Those of them that are known to be nodes: what lies below them, nobody can tell from garbage. */
+    /** The number of missing frames known to be manifest nodes. Their descendants cannot be distinguished from garbage. */
     long lackingNodes;
 
     /** Whether a member that was asked for frames has not answered. */
     boolean unheard;
 
-    /** @param seen nodes below which this member has its share; it gets more of them */
+    /** @param completeNodes the nodes below which this member has its share; the fetcher adds to the set */
     RebalanceFetcher(
             ChunkStore store,
             FrameSupplier supply,
@@ -105,26 +106,26 @@ final class RebalanceFetcher implements AutoCloseable {
         this.frames = store.frames(session);
     }
 
-    /** A PIECE frame of this store, where it can be read and is wanted. */
+    /** Reads a PIECE frame of this store; empty if it is unreadable or not wanted. */
     Optional<PieceHeader> wanted(ChunkId piece) throws IOException {
         return header(store, piece).filter(wanted);
     }
 
-    /** A PIECE frame of a store, where it can be read. */
+    /** Reads a PIECE frame; empty if it is missing or corrupt. */
     static Optional<PieceHeader> header(ChunkStore store, ChunkId piece) throws IOException {
         try {
             return Optional.of(PieceHeader.parse(store.read(piece)));
         } catch (StoreException.Corrupt | StoreException.Missing e) {
-            return Optional.empty(); // swept; or known to be damaged from now on, and repaired
+            return Optional.empty(); // swept, or now known to be damaged and due for repair
         }
     }
 
     /**
-     * Takes pieces that another member has, with the nodes that it has below them and this one's share.
+     * Fetches another member's pieces, with their manifest nodes and this member's share of their chunks.
      *
-     * @param all whether it is also asked for the nodes of pieces that are here. Only that finds one that was lost here: its
-     *     parent does not say that it is no chunk of another member
-     * @return the pieces of clients that it has no space for
+     * @param all whether to check the nodes of pieces that are already here. Only this finds a node that was lost here, because
+     *     its parent does not distinguish it from another member's chunk
+     * @return the pieces deferred because their clients have no space
      */
     List<ChunkId> pull(PoolMemberClient from, List<ChunkId> listed, boolean all)
             throws IOException {
@@ -175,7 +176,7 @@ final class RebalanceFetcher implements AutoCloseable {
         return lacked.isEmpty();
     }
 
-    /** Of one client. */
+    /** All pieces must belong to one client. */
     private void take(PoolMemberClient from, List<PieceHeader> pieces) throws IOException {
         takeSpace(0, 0);
         Set<ChunkId> lost = new HashSet<>();
@@ -203,9 +204,9 @@ final class RebalanceFetcher implements AutoCloseable {
     }
 
     /**
-     * Finds what this store has below pieces of another member, and stores nothing: it may be the only one that has it.
+     * Finds the local frames below another member's pieces, since they may be the only copies. Stores nothing.
      *
-     * @param kept gets the nodes that are here, and what is here of all that the other nodes name
+     * @param kept receives the local nodes, and the local frames to which the other nodes refer
      */
     void keep(PoolMemberClient from, List<ChunkId> pieces, FrameSet kept) throws IOException {
         if (pieces.isEmpty()) {
@@ -236,7 +237,7 @@ final class RebalanceFetcher implements AutoCloseable {
         blame(from, pieces, lost);
     }
 
-    /** Counts nodes that nobody gave, and keeps enough of them to name their backups. */
+    /** Counts nodes that no source supplied, and keeps enough of them to identify their backups. */
     private void noteLost(Set<ChunkId> nodes, Set<ChunkId> lost) {
         lackingNodes += nodes.size();
         if (lost.size() < PoolMemberClient.MAX_NODES) {
@@ -244,7 +245,7 @@ final class RebalanceFetcher implements AutoCloseable {
         }
     }
 
-    /** Notes which of a member's pieces have one of the lost nodes. */
+    /** Records which of a member's pieces contain a lost node. */
     private void blame(PoolMemberClient from, List<ChunkId> pieces, Set<ChunkId> lost)
             throws IOException {
         for (ChunkId piece : lost.isEmpty() ? List.<ChunkId>of() : pieces) {
@@ -271,7 +272,7 @@ final class RebalanceFetcher implements AutoCloseable {
         return lacking == before;
     }
 
-    /** Fetches what can be had of a piece that nobody waits for, but for room. */
+    /** Fetches what is available of an optional piece. Only lack of space counts as a failure. */
     void gather(PieceHeader piece) throws IOException {
         if (!inRoom(piece, () -> fetchBelow(piece))) {
             failed.putOff(piece);
@@ -282,7 +283,11 @@ final class RebalanceFetcher implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** Works at the cost of a piece's client. @return false when that has no space, now or earlier in this pass */
+    /**
+     * Runs work on the budget of the piece's client.
+     *
+     * @return false if that budget is exhausted, now or earlier in this pass
+     */
     private boolean inRoom(PieceHeader piece, Work work) throws IOException {
         UUID client = supply.payer(piece);
         if (cramped.contains(client)) {
@@ -310,7 +315,7 @@ final class RebalanceFetcher implements AutoCloseable {
                     int place = frames.place(id);
                     boolean node = place >= 0 && frames.kind(place) == FrameKind.NODE;
                     if (!node && !owns.test(id)) {
-                        return; // not pinned: else what was handed over would stay for ever
+                        return; // not pinned, or chunks handed over to another member would stay forever
                     }
                     int number = frames.number(id);
                     if (number < 0) {
@@ -337,7 +342,7 @@ final class RebalanceFetcher implements AutoCloseable {
         }
         if (lacking == before) {
             seen.addAll(
-                    walked); // only now: else the next piece with these nodes would pass for whole
+                    walked); // only on success, or the next piece with these nodes would seem complete
         }
     }
 
@@ -349,7 +354,11 @@ final class RebalanceFetcher implements AutoCloseable {
         }
     }
 
-    /** Makes frames durable here. @return those that somebody gave */
+    /**
+     * Fetches frames and makes them durable.
+     *
+     * @return the frames that were received
+     */
     private List<ChunkId> fetch(PieceHeader piece, List<ChunkId> ids) throws IOException {
         Set<ChunkId> left = new LinkedHashSet<>(ids);
         List<ChunkId> came = new ArrayList<>();
@@ -382,7 +391,11 @@ final class RebalanceFetcher implements AutoCloseable {
                 });
     }
 
-    /** Hands on those of some frames that a store gives, and takes them out of {@code left}. @return whether it has answered */
+    /**
+     * Passes the frames that a store supplies to the sink, and removes them from {@code remaining}.
+     *
+     * @return whether the store answered
+     */
     private boolean read(FrameRepairer.RemoteStore from, Set<ChunkId> left, FrameRepairer.Sink sink)
             throws IOException {
         try {
@@ -400,12 +413,12 @@ final class RebalanceFetcher implements AutoCloseable {
         } catch (StoreException.Full | StoreException.Failed | InterruptedIOException e) {
             throw e;
         } catch (IOException e) {
-            LOG.debug("Frames are asked for again: {}", e.getMessage());
+            LOG.debug("Could not read frames; will retry: {}", e.getMessage());
             return false;
         }
     }
 
-    /** With 0 and 0, only checks that some is left. */
+    /** With both arguments 0, only checks that the budget is not exhausted. */
     private void takeSpace(int frames, int bytes) throws StoreException.Full {
         if (!budget.tryStore(frames, bytes)) {
             throw new StoreException.Full("no space is left for this client");

@@ -44,7 +44,7 @@ final class RebalancePassRunner {
 
     private static final Duration LONG_TRY = Duration.ofSeconds(1);
 
-    /** So often the cluster state is searched for pieces that no member has. */
+    /** How often the cluster state is searched for pieces that no member has. */
     private static final Duration PROVE_EVERY = Duration.ofMinutes(1);
 
     /** Nodes below which this member has its share. */
@@ -53,7 +53,7 @@ final class RebalancePassRunner {
     /** The members whose pieces could not be listed at the last try. Other threads read it. */
     final Set<String> unreached = ConcurrentHashMap.newKeySet();
 
-    /** Of the pieces that this pass walks, how many it has done. Other threads read it. */
+    /** How many pieces this pass has walked, out of how many. Read by other threads. */
     volatile RunningTask progress = TaskKind.REBALANCE.at(0, 0);
 
     private final String self;
@@ -64,7 +64,7 @@ final class RebalancePassRunner {
     private final Predicate<String> isSilent;
     private final Map<String, PoolMemberClient.Cursor> cursors = new HashMap<>();
 
-    /** By member: its pieces that were put off, and that its cursor has passed. */
+    /** The deferred pieces that the cursor has already passed, by member. */
     private final Map<String, List<ChunkId>> putOff = new HashMap<>();
 
     private final LongSupplier nanos;
@@ -74,13 +74,13 @@ final class RebalancePassRunner {
     /** Whether this pass retries the failed pieces. */
     private boolean trying;
 
-    /** The time that they have taken of it. */
+    /** The time that this pass has spent on retrying failed pieces. */
     private long tried;
 
     private long seenAt;
     private long provenAt = System.nanoTime() - PROVE_EVERY.toNanos();
 
-    /** @param listen asks the other members how far they are */
+    /** @param pollMembers queries the sync status of the other members */
     RebalancePassRunner(
             String self,
             CollectableStore store,
@@ -98,7 +98,7 @@ final class RebalancePassRunner {
         this.isSilent = isSilent;
     }
 
-    /** The next pass looks at everything. */
+    /** Makes the next pass a full scan. */
     void forget() {
         cursors.clear();
         seen.clear();
@@ -110,7 +110,11 @@ final class RebalancePassRunner {
         return pool.state().equals("steady");
     }
 
-    /** Begins a pass. @return where it notes its failures; with those of the last try, unless another one is due */
+    /**
+     * Begins a pass.
+     *
+     * @return the collector of its failures, which keeps those of the last attempt unless a retry is due
+     */
     FailedFetches begin(PoolResource pool, Instant now) {
         FailedFetches last = lastTry;
         trying = last == null || !isSteady(pool) || nanos.getAsLong() - nextTry >= 0;
@@ -123,9 +127,9 @@ final class RebalancePassRunner {
     }
 
     /**
-     * Takes the pieces that the others have, and then its share of all that it has.
+     * Fetches the other members' pieces, and then this member's share of all its pieces.
      *
-     * @param nearOnly fetches some pieces from the members alone
+     * @param memberOnlyFetcher creates a fetcher that does not use the other site
      */
     RebalanceResult make(
             PoolResource pool,
@@ -143,7 +147,7 @@ final class RebalancePassRunner {
             seenAt = generation;
         }
 
-        // Who is to go may be silent, and the only one that has a piece.
+        // A leaving member may be unreachable, and the only one that has a piece.
         boolean parting = pool.members().size() > pool.goal().members().size();
         Set<ChunkId> proven = Set.of();
         if (first
@@ -152,7 +156,7 @@ final class RebalancePassRunner {
             provenAt = System.nanoTime();
             proven = required(parting);
         }
-        // In this order: who is quiet has part in no piece that is not listed afterwards.
+        // Poll before listing: all pieces of a member without writers then appear in the listing.
         Map<String, PoolSyncStatus> leavers =
                 pool.leaving().isEmpty() ? Map.of() : listen.apply(pool);
         boolean quiet = PoolSyncStatus.areLeaversQuiet(pool, leavers);
@@ -174,7 +178,7 @@ final class RebalancePassRunner {
                             fetcher,
                             all,
                             first && pool.isJoining(self) ? listed::addAll : _ -> {});
-            // Nodes may have come below a piece that was walked before.
+            // New nodes may have arrived below a piece that was already walked.
             again |= all && fetcher.fetched > fetched || !heldPutOff().containsAll(held);
             everybody &= answered;
             if (answered) {
@@ -253,7 +257,7 @@ final class RebalancePassRunner {
         return Sets.difference(parting ? record.stored() : record.proven(), record.unendable());
     }
 
-    /** Pieces that this member has, and of which it may lack nodes. */
+    /** Returns the deferred pieces that this member stores, and of which it may lack nodes. */
     private Set<ChunkId> heldPutOff() throws IOException {
         Set<ChunkId> held = new HashSet<>();
         for (ChunkId piece : Iterables.concat(putOff.values())) {
@@ -264,7 +268,7 @@ final class RebalancePassRunner {
         return held;
     }
 
-    /** Takes its share of {@link StorageClusterStateView#spare} pieces, as far as members give it: they may have been swept in part. */
+    /** Fetches the share of {@link StorageClusterStateView#sparePieces}, as far as members supply it: they may be partly swept. */
     private void takeSpare(
             PoolResource pool, Function<Predicate<PieceHeader>, RebalanceFetcher> nearOnly)
             throws IOException {
@@ -333,7 +337,7 @@ final class RebalancePassRunner {
             unreached.remove(member.node());
             return true;
         } catch (RemoteException e) {
-            LOG.debug("Storage {} is asked again: {}", member.node(), e.getMessage());
+            LOG.debug("Could not pull from storage {}; will retry: {}", member.node(), e.getMessage());
             cursors.remove(member.node());
             unreached.add(member.node());
             return false;
@@ -350,7 +354,7 @@ final class RebalancePassRunner {
         }
     }
 
-    /** Completes the pieces that have come since, those that were not wanted then, and those that failed, when that is due. */
+    /** Fetches the share of new pieces, of pieces skipped earlier, and, if a retry is due, of failed pieces. */
     private RebalanceResult walk(
             PoolResource pool,
             RebalanceResult before,

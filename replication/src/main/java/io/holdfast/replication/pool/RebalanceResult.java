@@ -9,11 +9,11 @@ import java.util.stream.Stream;
 /**
  * The result of one pass of a {@link PoolRebalancer}.
  *
- * @param pool its {@link PoolSyncStatus#mark}
- * @param through up to here the member has its share of the pieces in its log, but for {@code skipped}
- * @param damage how many frames its store had found damaged when it began; it needs none of those that still are
- * @param problem why it cannot say what it has; empty when it can
- * @param arrears of the pieces of which it has not got its share
+ * @param pool the pool's {@link PoolSyncStatus#mark}
+ * @param through the log position up to which the member has its share of all pieces except {@code skipped}
+ * @param damage the store's count of damaged frames when the pass began; no piece needs those that are still damaged
+ * @param problem why the pass could not establish what the member has; empty on success
+ * @param failures the pieces whose share could not be fetched
  */
 record RebalanceResult(
         String pool,
@@ -35,12 +35,12 @@ record RebalanceResult(
         return !problem.isEmpty() || arrears.barsChange();
     }
 
-    /** What is left to do, for display. */
+    /** Returns all problems and notes, for display. */
     List<String> trouble() {
         return Stream.concat(hurts().stream(), arrears.notes().stream()).toList();
     }
 
-    /** The part of that which concerns backups. */
+    /** Returns the messages about backups that may be incomplete. */
     List<String> hurts() {
         return problem.isEmpty() ? arrears.damage() : List.of(problem);
     }

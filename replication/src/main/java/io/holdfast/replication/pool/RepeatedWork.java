@@ -23,7 +23,7 @@ final class RepeatedWork {
     private CompletableFuture<Void> current = CompletableFuture.completedFuture(null);
     private volatile long due;
 
-    /** @param round answers the pause after it */
+    /** @param round runs one round, and returns the delay before the next */
     RepeatedWork(String name, Supplier<Duration> round, Executor threads, LongSupplier nanos) {
         this.name = name;
         this.round = round;
@@ -32,7 +32,11 @@ final class RepeatedWork {
         this.due = nanos.getAsLong();
     }
 
-    /** Begins a round, if that has been due for so long and none runs. @return the newest round */
+    /**
+     * Starts a round if one has been due for {@code time} and none is running.
+     *
+     * @return the latest round
+     */
     synchronized CompletableFuture<Void> runIfDueFor(Duration time) {
         if (current.isDone() && nanos.getAsLong() - due >= time.toNanos()) {
             current = CompletableFuture.runAsync(this::run, threads);
@@ -49,7 +53,7 @@ final class RepeatedWork {
         try {
             pause = round.get();
         } catch (RuntimeException | OutOfMemoryError e) {
-            LOG.warn("The pool's {} continues later", name, e);
+            LOG.warn("The pool's {} failed; will retry", name, e);
         }
         due = nanos.getAsLong() + pause.toNanos();
     }

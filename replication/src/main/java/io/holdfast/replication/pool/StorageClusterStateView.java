@@ -24,37 +24,40 @@ import java.util.UUID;
 
 /** One storage's view of its node's current cluster state. Thread-safe. */
 public interface StorageClusterStateView {
-    /** The pool that it is a member of, or that has its address as a name. */
+    /** Returns the pool that this storage is a member of, or that is named by its address. */
     Optional<PoolResource> pool();
 
-    /** Bytes that it may fetch within a second. */
+    /** Returns the rebalancing rate limit, in bytes per second. */
     long moveRate();
 
-    /** The space that a client may take of this storage. */
+    /** Returns the client's space budget in this storage. */
     FrameRepairer.Budget budget(UUID client);
 
-    /** The pieces that nobody at its site needs any more. */
+    /** Returns the pieces that this site no longer needs. */
     Ended ended();
 
-    /** The PIECE frames that its site was seen to have. */
+    /** Returns the PIECE frames that this site is confirmed to have. */
     Set<ChunkId> proven();
 
-    /** The {@code proven} frames, plus those of backups made at this site and not known to be at the other. */
+    /** Returns {@link #confirmedPieces}, plus those of backups made at this site and not known to be at the other. */
     Set<ChunkId> stored();
 
-    /** The PIECE frames that have expired at its site alone: that keeps them for as long as the other site is not seen to. */
+    /**
+     * Returns the PIECE frames that have expired at this site only. They are kept until the other site is confirmed to have
+     * them.
+     */
     Set<ChunkId> spare();
 
-    /** False while its node starts: the cluster state may then have a pool that it has not read of. */
+    /** False while the node is starting, when the cluster state may contain a pool that it has not read yet. */
     boolean isRead();
 
-    /** Whether a whole piece is a backup. Where the cluster state has forgotten its job, the catalogs are asked, and that blocks. */
+    /** Looks up whether a complete piece is a backup. Blocks on the catalogs if the cluster state no longer has its job. */
     PieceStatus wordOn(PieceHeader piece);
 
-    /** Whether the piece's client was revoked after it had made it. */
+    /** Whether the piece's client was revoked after it made the piece. */
     boolean isRevoked(PieceHeader piece);
 
-    /** The PIECE frames of revoked clients that an operator has ended, while that can be taken back; each with its client. */
+    /** Returns the PIECE frames of revoked clients that an operator has expired, while that can be undone; each with its client. */
     Map<ChunkId, UUID> givenUp();
 
     /** Whether a hold keeps a piece. */
@@ -62,19 +65,19 @@ public interface StorageClusterStateView {
         return false;
     }
 
-    /** Of the PIECE frames that the cluster state names: those of revoked clients that nobody can end, because of a lock or a hold. */
+    /** Returns the PIECE frames in the cluster state whose client is revoked, but which a lock or hold keeps from expiring. */
     default Set<ChunkId> unendable() {
         return Set.of();
     }
 
-    /** Whether somebody may count on a whole piece as a backup. Blocks as {@link #wordOn} does. */
+    /** Whether a complete piece may be needed as a backup. Blocks like {@link #statusOf}. */
     default boolean counts(PieceHeader piece) {
         return !givenUp().containsKey(piece.id())
                 && !ended().jobs().disown(piece.job(), piece.id())
                 && wordOn(piece) != PieceStatus.NOBODYS;
     }
 
-    /** What it takes to give up a piece. Blocks as {@link #wordOn} does. */
+    /** Classifies a piece by what an operator must do to give it up. Blocks like {@link #statusOf}. */
     default BrokenBackups.Kind kind(PieceHeader piece, Instant now) {
         if (Ended.isLocked(piece.record(), now)) {
             return BrokenBackups.Kind.LOCKED;
@@ -105,20 +108,23 @@ public interface StorageClusterStateView {
     enum PieceStatus {
         /** The cluster state knows its job, or a catalog lists it. */
         VOUCHED,
-        /** Neither does. It stays a root, since a catalog can lose rows; but members may have swept their shares of it. */
+        /**
+         * Neither the cluster state nor a catalog knows the piece. It stays a root, since a catalog can lose rows; but members
+         * may have swept their shares of it.
+         */
         NOBODYS,
         /** A catalog does not answer. */
         UNKNOWN
     }
 
     /**
-     * Pieces that are no roots.
+     * Pieces that are not garbage collection roots.
      *
-     * @param expired their PIECE frames
-     * @param jobs whose other pieces are nobody's
+     * @param expired the expired PIECE frames
+     * @param jobs the ended jobs, whose pieces other than the recorded one are orphans
      */
     record Ended(Set<ChunkId> expired, EndedJobPieces jobs) {
-        /** Whether a member is to have a piece. A part is of use only where it was made; a lock outlasts any expiry. */
+        /** Whether a member should store the piece. A part is useful only where it was made; a lock overrides any expiry. */
         boolean wants(PieceHeader piece, Instant now) {
             return !piece.part()
                     && (isLocked(piece.record(), now)
@@ -126,7 +132,7 @@ public interface StorageClusterStateView {
                                     && !jobs.disown(piece.job(), piece.id()));
         }
 
-        /** Those of a store's pieces, in a new set. */
+        /** Returns a new set of the store's wanted pieces. */
         Set<ChunkId> wantedIn(ChunkStore store, Instant now) {
             Set<ChunkId> pieces = new HashSet<>();
             try {
@@ -141,7 +147,7 @@ public interface StorageClusterStateView {
             return pieces;
         }
 
-        /** Whether a lock keeps a piece, by the time at which it was ordered. */
+        /** Whether the piece's retention lock, counted from its backup time, is still in force. */
         public static boolean isLocked(CatalogRecord piece, Instant now) {
             Duration lock;
             try {

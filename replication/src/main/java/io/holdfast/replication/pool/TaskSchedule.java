@@ -12,13 +12,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * Repeats one kind of task in a grid. Each job answers when its member's next one is due, so a member that works for hours holds up
- * no other. Thread-safe.
+ * Repeats one kind of task in a grid. Each job returns the delay until its member's next job, so a member that works for hours
+ * delays no other. Thread-safe.
  */
 final class TaskSchedule {
     private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
 
-    /** No member's answer keeps it from being asked for longer. */
+    /** Caps the delay that a member can request. */
     private static final Duration LONGEST = Duration.ofMinutes(2);
 
     private final TaskKind kind;
@@ -31,12 +31,12 @@ final class TaskSchedule {
         this.nanos = nanos;
     }
 
-    /** What a job returns. */
+    /** Encodes a job's result: the delay until the next job. */
     static byte[] result(Duration untilDue) {
         return ByteBuffer.allocate(Long.BYTES).putLong(untilDue.toNanos()).array();
     }
 
-    /** Begins one task for those of these members that are due and have no job. */
+    /** Starts one task on the members that are due and idle. */
     synchronized void run(ComputeGrid grid, List<String> members) {
         long now = nanos.getAsLong();
         List<String> ready =

@@ -13,7 +13,7 @@ import java.util.function.LongPredicate;
 /**
  * The rate-limited source of frames for one pass. It stops when the pool changes.
  *
- * @param rest waits for so many nanoseconds; false when the storage stops
+ * @param sleep waits for the given nanoseconds; returns false if the storage is stopping
  */
 record ThrottledFrameSource(
         StorageClusterStateView record,

@@ -12,8 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file with a member's last applied entry of a lineage: {@code u64 term  u64 index  u32 CRC-32C}, overwritten in place. What is
- * applied is committed, so the next start may show it before anybody leads, without the entry that Ratis would log after each commit for
+ * The file with a member's last applied entry of a lineage: {@code u64 term  u64 index  u32 CRC-32C}, overwritten in place. An applied entry is committed, so the next start may publish it before there is a leader, without the entry that Ratis would log after each commit for
  * that purpose.
  *
  * <p>It is a hint and never forced to the disk: after a power loss it may be old, or unreadable and then
@@ -33,7 +32,7 @@ final class AppliedIndexFile implements AutoCloseable {
         this.channel = channel;
     }
 
-    /** Opens it, or makes an empty one. */
+    /** Opens the file, creating it if necessary. */
     static AppliedIndexFile open(Path file) throws IOException {
         return new AppliedIndexFile(
                 file,
@@ -44,7 +43,7 @@ final class AppliedIndexFile implements AutoCloseable {
                         StandardOpenOption.WRITE));
     }
 
-    /** What was written last; empty when nothing was, or it is damaged. */
+    /** Returns the last written position; empty if the file is empty or damaged. */
     Optional<TermIndex> read() throws IOException {
         buffer.clear();
         while (buffer.hasRemaining()) {
@@ -60,7 +59,7 @@ final class AppliedIndexFile implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /** Overwrites it. A disk that takes nothing is told once; what is applied does not depend on this. */
+    /** Overwrites the file. A failure is only logged, once, because applying entries does not depend on it. */
     void write(long term, long index) {
         buffer.clear().putLong(term).putLong(index);
         buffer.putInt(checksum()).flip();
@@ -71,7 +70,7 @@ final class AppliedIndexFile implements AutoCloseable {
             failed = false;
         } catch (IOException e) {
             if (!failed) {
-                LOG.warn("{} is not written: {}", file, e.getMessage());
+                LOG.warn("Could not write {}: {}", file, e.getMessage());
             }
             failed = true;
         }

@@ -47,7 +47,7 @@ final class ClusterStateMachine extends BaseStateMachine {
     /** Ratis refuses larger entries: its appender's buffer is 4 MiB. */
     static final int MAX_ENTRY_BYTES = 3 << 20;
 
-    /** A state and the last entry in it. */
+    /** A state, with the term and index of its last applied entry. */
     record View(ClusterState state, long term, long index) {
         static final View EMPTY = new View(ClusterState.empty(), 0, RaftLog.INVALID_LOG_INDEX);
     }
@@ -56,13 +56,13 @@ final class ClusterStateMachine extends BaseStateMachine {
     private final RaftHost host;
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
 
-    /** Held while the view changes and that is told, so that it is told in order. */
+    /** Held while the view is changed and the host is notified, which keeps notifications in order. */
     private final Object lock = new Object();
 
-    /** What is applied by Ratis since the start; changed by its updater thread only. */
+    /** The state that Ratis has applied since startup. Written only by its updater thread. */
     private volatile View applied = View.EMPTY;
 
-    /** What is known to be applied: that, or what was applied before the start. Changed under the lock. */
+    /** The newer of {@code applied} and the state applied before startup. Written under {@code lock}. */
     private volatile View view = View.EMPTY;
 
     private volatile Optional<ClusterState> planting = Optional.empty();
@@ -79,12 +79,12 @@ final class ClusterStateMachine extends BaseStateMachine {
         return view;
     }
 
-    /** A state that a seed of this lineage may have: it need not be read from the seed's bytes. */
+    /** Sets the state that this lineage's seed is expected to contain, which saves parsing the seed. */
     void plants(Optional<ClusterState> known) {
         planting = known;
     }
 
-    /** Up to where the log was applied before the start, where that is beyond the snapshot. */
+    /** Returns the last entry applied before startup, if it is beyond the snapshot. */
     Optional<TermIndex> appliedBefore() throws IOException {
         AppliedIndexFile known = mark;
         return known == null
@@ -93,8 +93,8 @@ final class ClusterStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Shows again what was applied before the start, though nobody leads yet. Ratis applies it once
-     * more when it knows what is committed; until it comes that far, that changes nothing here.
+     * Publishes the state applied before startup, even without a leader. Ratis reapplies those entries once it knows the commit
+     * index; the view stays unchanged until it has caught up.
      */
     void show(View before) {
         synchronized (lock) {
@@ -105,7 +105,7 @@ final class ClusterStateMachine extends BaseStateMachine {
         }
     }
 
-    // ------------------------------------------------------------------ life
+    // Lifecycle
 
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage raftStorage)
@@ -177,9 +177,9 @@ final class ClusterStateMachine extends BaseStateMachine {
         return storage;
     }
 
-    // ------------------------------------------------------------------ writes
+    // Writes
 
-    /** On the leader, before the entry is appended: gives it the leader's time. */
+    /** Stamps the entry with the leader's time, before the leader appends it. */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
         try {
@@ -241,13 +241,13 @@ final class ClusterStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Entries of Raft itself count, too. */
+    /** Raft's internal entries also advance the applied index. */
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         boolean _ = advance(applied.state(), term, index);
     }
 
-    /** @return whether it was not known to be applied */
+    /** @return false if the view already included this entry */
     private boolean advance(ClusterState state, long term, long index) {
         View next = new View(state, term, index);
         applied = next;
@@ -266,15 +266,15 @@ final class ClusterStateMachine extends BaseStateMachine {
         }
     }
 
-    // ------------------------------------------------------------------ reads
+    // Reads
 
-    /** Answers with nothing: the asker reads the view after the answer. */
+    /** Returns an empty reply, which serves as a barrier: the caller then reads the view. */
     @Override
     public CompletableFuture<Message> query(Message request) {
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    // ------------------------------------------------------------------ disk
+    // Storage
 
     @Override
     public long takeSnapshot() throws IOException {
@@ -315,7 +315,7 @@ final class ClusterStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Term and vote were written: makes the name of that file durable, as soon as Ratis tells. */
+    /** Makes the directory entry of the term-and-vote file durable, as soon as Ratis reports a change. */
     private void syncMetadata() {
         Path folder = current;
         if (folder != null && Files.isDirectory(folder)) {
@@ -328,7 +328,7 @@ final class ClusterStateMachine extends BaseStateMachine {
         }
     }
 
-    // ------------------------------------------------------------------ events
+    // Events
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, @Nullable RaftPeerId leader) {
@@ -372,8 +372,6 @@ final class ClusterStateMachine extends BaseStateMachine {
     public void notifyServerShutdown(RaftProtos.RoleInfoProto role, boolean allServer) {
         host.divisionClosed(lineage);
     }
-
-    // ------------------------------------------------------------------ bytes
 
     static ByteString ours(org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
         return UnsafeByteOperations.unsafeWrap(bytes.asReadOnlyByteBuffer());

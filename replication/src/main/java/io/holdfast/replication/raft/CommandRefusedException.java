@@ -5,7 +5,6 @@ import io.holdfast.replication.state.CommandReply;
 /** The state machine rejected a command, which had no effect. */
 public final class CommandRefusedException extends Exception {
 
-    /** Carries the refusal. */
     public CommandRefusedException(CommandReply.Refused refusal) {
         super(refusal.message() + " " + refusal.next());
     }

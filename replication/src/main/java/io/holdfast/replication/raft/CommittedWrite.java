@@ -3,13 +3,10 @@ package io.holdfast.replication.raft;
 import io.holdfast.replication.state.CommandReply;
 
 /**
- * A command that Raft has committed and the state machine has answered. Whether it is PROTECTED is
- * another matter: see {@code SiteAckTracker}.
+ * A command that Raft has committed and the state machine has answered. {@code SiteAckTracker} decides whether it is PROTECTED.
  *
- * @param lineage where
- * @param index of the entry that was first answered so; with a repeated operation, the first one
- * @param term of the entry that brought this answer
- * @param reply done, or refused
+ * @param index the index of the command's entry; for a repeated operation, of its first entry
+ * @param term the term of the entry that produced this reply
  */
 public record CommittedWrite(java.util.UUID lineage, long index, long term, CommandReply reply) {
     /**

@@ -91,24 +91,24 @@ public final class EagerCommitGrpc implements RpcType {
     private record Progress(long committed, long flushed) {
         static final Progress NONE = new Progress(-1, -1);
 
-        /** What the follower can commit. */
+        /** Returns the highest index that the follower can commit. */
         long both() {
             return Math.min(committed, flushed);
         }
     }
 
-    /** All but its construction and {@link #triggerHeartbeat} runs on the thread of this appender. */
+    /** Confined to the appender's thread, except for the constructor and {@link #triggerHeartbeat}. */
     private static final class Appender extends GrpcLogAppender {
-        /** The newest commit that was told; one that gets lost is told again by the next heartbeat. */
+        /** The highest commit index sent to the follower. If it is lost, the next heartbeat repeats it. */
         private long told = -1;
 
-        /** The same, told when the follower had flushed it. */
+        /** The highest commit index sent after the follower had flushed it. */
         private long heard = -1;
 
-        /** When a request was made last, or there was nothing to request. */
+        /** The progress at the last attempt to build a request. */
         private Progress seen = Progress.NONE;
 
-        /** Where the log ended when it grew last; and when that was, or a heartbeat was asked for. */
+        /** The last observed end of the log. Its growth and a requested heartbeat both count as activity. */
         private long logEnd = -1;
 
         private volatile long stirredNanos = System.nanoTime();
@@ -129,7 +129,7 @@ public final class EagerCommitGrpc implements RpcType {
             this.revoked = tls.revocations().until(subject);
         }
 
-        /** Connects anew when the follower was revoked: the handshake refuses its old certificate. */
+        /** Reconnects when the follower was revoked, so that the handshake refuses its old certificate. */
         private void leaveRevoked() {
             Optional<Instant> now = tls.revocations().until(subject);
             if (!now.equals(revoked)) {
@@ -139,9 +139,9 @@ public final class EagerCommitGrpc implements RpcType {
         }
 
         /**
-         * Ratis (3.3.0) takes a listener that this leader has added for one that is still being added, for ever. When a later
-         * change of the members fails, it stops sending to all of those; and one that is silent lets every change fail. It has no
-         * public way to be told otherwise.
+         * Ratis (3.3.0) treats a listener that this leader has added as still catching up, forever. When a later membership
+         * change fails, it stops sending to all such listeners, and an unreachable one makes every change fail. No public API
+         * clears that state.
          */
         private void admitListener() {
             if (admitted
@@ -155,7 +155,7 @@ public final class EagerCommitGrpc implements RpcType {
                 catchUp.setAccessible(true);
                 catchUp.invoke(getFollower());
             } catch (ReflectiveOperationException e) {
-                throw new LinkageError("This release of Ratis is not known here", e);
+                throw new LinkageError("Unsupported release of Ratis", e);
             }
         }
 
@@ -199,7 +199,7 @@ public final class EagerCommitGrpc implements RpcType {
             super.triggerHeartbeat();
         }
 
-        /** A listener elects nobody: while the log stands still and it answers, it needs few heartbeats. */
+        /** A listener starts no elections, so it needs few heartbeats while it answers and the log is idle. */
         @Override
         public long getHeartbeatWaitTimeMs() {
             long usual = super.getHeartbeatWaitTimeMs();
@@ -219,7 +219,7 @@ public final class EagerCommitGrpc implements RpcType {
             return rests ? Math.max(usual, LISTENER_MILLIS - answered) : usual;
         }
 
-        /** Nobody wakes it for what happened while it was awake, so it looks before it sleeps. */
+        /** Checks for new commits before sleeping, because the appender is not signalled for those that occur while it is awake. */
         @Override
         public long getWaitTimeMs() {
             Progress now = progress();

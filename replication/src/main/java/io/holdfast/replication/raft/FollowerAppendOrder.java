@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class FollowerAppendOrder implements InvocationHandler {
     private final RaftServer server;
 
-    /** By division: a closed one may leave appends unfinished, and its group can be opened again. */
+    /** Keyed by division, not group: a closed division may leave appends unfinished, and its group can be reopened. */
     private final Map<RaftServer.Division, Appends> appends =
             Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -33,7 +33,7 @@ final class FollowerAppendOrder implements InvocationHandler {
         this.server = server;
     }
 
-    /** The server as its transport is to call it. */
+    /** Returns a proxy of the server for the transport to call. */
     static RaftServer around(RaftServer server) {
         return (RaftServer)
                 Proxy.newProxyInstance(

@@ -8,7 +8,6 @@ import io.holdfast.transport.wire.WireCodec;
 public final class LineageProtoCodec {
     private LineageProtoCodec() {}
 
-    /** The form on the wire and in files. */
     public static LineageSpec toProto(RaftGroupSpec spec) {
         var b = LineageSpec.newBuilder().setLineage(WireCodec.bytes(spec.lineage()));
         for (RaftMember m : spec.members()) {
@@ -24,9 +23,9 @@ public final class LineageProtoCodec {
     }
 
     /**
-     * Reads {@link #toProto}.
+     * The inverse of {@link #toProto}.
      *
-     * @throws io.holdfast.standard.FormatException when a field is malformed
+     * @throws io.holdfast.standard.FormatException if a field is malformed
      */
     public static RaftGroupSpec of(LineageSpec p) {
         return new RaftGroupSpec(

@@ -60,7 +60,7 @@ final class MembershipChanger {
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
-    /** Repeats when the members have changed under it, or when the leader has. */
+    /** Applies a membership change, retrying if the members or the leader change concurrently. */
     void reconfigure(UUID lineage, UnaryOperator<List<RaftMember>> change) throws IOException {
         long deadline = System.nanoTime() + maxChangeNanos();
         while (true) {
@@ -162,7 +162,7 @@ final class MembershipChanger {
         }
     }
 
-    /** When this node leads: a member must have answered it within an election timeout. */
+    /** If this node leads, requires that the member has answered within an election timeout. */
     private void requireAnswer(UUID lineage, RaftMember member) throws IOException {
         Optional<RaftProtos.RoleInfoProto> leading =
                 ratis.division(lineage)
@@ -176,7 +176,7 @@ final class MembershipChanger {
                         .filter(f -> f.getId().getId().toStringUtf8().equals(member.memberId()))
                         .map(RaftProtos.ServerRpcProto::getLastRpcElapsedTimeMs)
                         .findFirst();
-        // To one that has no appender at this moment Ratis would wait for ever.
+        // Ratis would wait forever on a transfer to a member that has no appender.
         if (silentMillis.isEmpty() || silentMillis.get() > settings.electionMin().toMillis()) {
             throw new IOException(
                     "Node "

@@ -13,7 +13,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * Refuses Raft messages that are addressed to another member.
  *
  * <p>A node that has lost its log comes back at the same address under a new id. Until the group has replaced the old id,
- * the others go on sending to it, and Ratis (3.3.0) does not look whom a request is for. The new member would vote and
+ * the others go on sending to it, and Ratis (3.3.0) does not check a request's addressee. The new member would vote and
  * acknowledge in the name of one whose votes and entries it does not have; and two streams of entries at once, one for each
  * id, leave its log unable to take any more.
  */
@@ -56,7 +56,7 @@ record MisaddressedRpcFilter(RaftPeerId self) implements ServerInterceptor {
             case RaftProtos.InstallSnapshotRequestProto m -> names(m.getServerRequest());
             case RaftProtos.RequestVoteRequestProto m -> names(m.getServerRequest());
             case RaftProtos.StartLeaderElectionRequestProto m -> names(m.getServerRequest());
-            default -> true; // a client asks whoever leads
+            default -> true; // client requests go to any leader
         };
     }
 

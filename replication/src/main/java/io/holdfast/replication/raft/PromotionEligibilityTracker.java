@@ -25,7 +25,7 @@ public final class PromotionEligibilityTracker {
         this.admitted = admitted;
     }
 
-    /** What the folder says. Its incarnation must have been read before. */
+    /** Reads the status from the folder, whose incarnation must have been read before. */
     public static PromotionEligibilityTracker of(Path folder) {
         Path file = folder.resolve(NAME);
         return new PromotionEligibilityTracker(file, !Files.exists(file));
@@ -37,12 +37,12 @@ public final class PromotionEligibilityTracker {
                 folder.resolve(NAME), (incarnation + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Whether a promotion may read it. */
+    /** Whether a promotion may read this storage. */
     public boolean admitted() {
         return admitted;
     }
 
-    /** It has all that counts. Durable when this returns; a failure is logged, and the next call tries again. */
+    /** Durably records that this storage has all acknowledged entries. A failure is logged, and the next call retries. */
     public synchronized void admit() {
         if (admitted) {
             return;

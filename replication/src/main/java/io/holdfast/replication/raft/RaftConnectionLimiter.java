@@ -79,7 +79,7 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
         tls.close();
     }
 
-    /** Waits for the end of the handshake, whose handler is there when bytes arrive. */
+    /** Limits the handshake and authenticates the peer after it. The TLS handler is in the pipeline once bytes arrive. */
     private static final class FirstBytes extends ChannelInboundHandlerAdapter {
         private final ConnectionLimiter.Connection connection;
         private final HandshakeCostLimiter handshake;

@@ -33,7 +33,7 @@ final class RaftFolder {
         this.settings = settings;
     }
 
-    /** Makes what is absent, and refuses a folder that Ratis must not start on. */
+    /** Creates missing subfolders, and refuses a folder on which Ratis must not start. */
     void prepare() throws IOException {
         for (String name : List.of(LINEAGES, SPECS, ARCHIVE)) {
             Files.createDirectories(folder.resolve(name));
@@ -43,7 +43,7 @@ final class RaftFolder {
         requireSpace();
     }
 
-    /** Refuses a disk that is nearly full; Ratis would stop, too, in words that help nobody. */
+    /** Refuses a nearly full disk, with a clearer message than Ratis would give. */
     private void requireSpace() throws IOException {
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < settings.freeSpaceMinBytes()) {
@@ -52,7 +52,7 @@ final class RaftFolder {
                             + folder
                             + " has "
                             + free / 1_000_000
-                            + " MB free, and the cluster's record needs "
+                            + " MB free, and the cluster state needs "
                             + settings.freeSpaceMinBytes() / 1_000_000
                             + " MB to go on. Free some, or make the disk larger, then start this node"
                             + " again; nothing is lost");
@@ -60,8 +60,8 @@ final class RaftFolder {
     }
 
     /**
-     * Ratis formats a folder without {@code raft-meta}, silently. One without a log is what a crash
-     * leaves while a lineage is created, and is set aside; one with a log has lost something.
+     * Ratis silently formats a folder without {@code raft-meta}. If it has no log, a crash interrupted its creation, and it is
+     * archived. If it has one, data was lost, and the start is refused.
      */
     private void refuseHollowLineages() throws IOException {
         try (Stream<Path> found = Files.list(folder.resolve(LINEAGES))) {
@@ -106,7 +106,7 @@ final class RaftFolder {
         return folder.resolve(SPECS).resolve(lineage + ".created");
     }
 
-    /** From now on the lineage's folder must be there at every start. */
+    /** Marks the lineage as created, after which its folder must exist at every start. */
     void finishSpec(RaftGroupSpec spec) throws IOException {
         Path group = lineageFolder(spec.lineage());
         for (Path path : List.of(group.resolve("current"), group, folder.resolve(LINEAGES))) {
@@ -119,9 +119,13 @@ final class RaftFolder {
         }
     }
 
-    /** Archives a lineage that Ratis has let go of. @return where it lies now; empty when there was none */
+    /**
+     * Archives a lineage that Ratis has closed.
+     *
+     * @return its folder in the archive; empty if it had no folder
+     */
     Optional<Path> retire(UUID lineage) throws IOException {
-        // First the specification: with it, a start would expect or create the folder.
+        // Delete the specification first, or a restart would expect or create the folder.
         boolean known = Files.deleteIfExists(pendingSpec(lineage));
         if (Files.deleteIfExists(createdSpec(lineage)) || known) {
             DurableFile.syncFolder(folder.resolve(SPECS));
@@ -144,8 +148,10 @@ final class RaftFolder {
     }
 
     /**
-     * Brings back what was archived last of a lineage. Whoever has voted and acknowledged in it is that
-     * voter for good: without its log and its vote, what a majority has committed could be lost.
+     * Restores the latest archived folder of a lineage. A voter must come back with its log and vote, or entries that a
+     * majority has committed could be lost.
+     *
+     * @return whether a folder was restored
      */
     boolean unarchive(UUID lineage) throws IOException {
         Path target = lineageFolder(lineage);

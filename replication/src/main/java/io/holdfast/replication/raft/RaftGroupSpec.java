@@ -50,7 +50,6 @@ public record RaftGroupSpec(UUID lineage, List<RaftMember> members) {
                 .array();
     }
 
-    /** The member of a node. */
     public Optional<RaftMember> member(String nodeId) {
         return members.stream().filter(m -> m.nodeId().equals(nodeId)).findFirst();
     }

@@ -45,13 +45,13 @@ import org.slf4j.LoggerFactory;
 /**
  * The Raft server of one node, with a Raft group for each lineage that is open here. Thread-safe.
  *
- * <p>The host opens and closes lineages, and tells listeners what happens. It leaves its files to {@link
+ * <p>The host opens and closes lineages, and notifies listeners. It leaves its files to {@link
  * RaftFolder}, writes to {@link RaftLeaderOperations}, changes of members to {@link MembershipChanger}, and reading the
  * log to {@link RaftLogReader}. {@link RatisNode} holds Ratis' server and clients for them.
  *
- * <p>Ratis survives things after which a member must not go on: a failed log, an apply that failed, a
+ * <p>Ratis survives failures after which a member must not continue: a failed log, an apply that failed, a
  * group that closed itself after a long pause. Each calls the {@code fatal} hook, once; in production
- * it ends the process, and whoever supervises it starts it again.
+ * it ends the process, and its supervisor restarts it.
  *
  * <p>Raft does not fence. Callers check epochs and promises before they open a lineage, and every
  * command carries the epoch of its proposer.
@@ -110,7 +110,7 @@ public final class RaftHost implements AutoCloseable {
      *     peers of the same role are talked to
      * @param clock gives the time that is stamped on commands while this node leads
      * @param fatal called at most once, on any thread, with what happened: this process must end
-     * @param listeners told from the start, also about what is applied while starting
+     * @param listeners notified from the beginning, including of entries applied during startup
      * @throws IOException when the address is taken, or the folder is damaged; nothing runs then
      */
     public static RaftHost start(
@@ -154,8 +154,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Shows what was applied before a start: Ratis itself knows only the snapshot until somebody leads.
-     * An entry that the log still has with the term that it was applied with is the one that was.
+     * Publishes the state applied before startup, since Ratis applies only the snapshot until there is a leader. This is safe
+     * if the log still has the last applied entry with the same term.
      */
     private void showApplied(UUID lineage) throws IOException {
         ClusterStateMachine machine = machines.get(lineage);
@@ -183,7 +183,7 @@ public final class RaftHost implements AutoCloseable {
         return machine;
     }
 
-    /** Finishes what a crash interrupted, and refuses what somebody has removed. */
+    /** Finishes creating lineages after a crash, and fails if a created lineage's folder is gone. */
     private void reopenUnstartedLineages(RaftServer started) throws IOException {
         for (Path file : folder.specs()) {
             RaftGroupSpec spec = RaftGroupFile.read(file);
@@ -202,7 +202,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** A lineage that has logged no members yet: Ratis cannot know them, the file does. */
+    /** Reopens a lineage with the members from its specification file, if its log has none yet. */
     private void reopenWithMembers(RaftServer started, RaftGroupSpec spec) throws IOException {
         RaftConfiguration known =
                 started.getDivision(RaftGroupId.valueOf(spec.lineage())).getRaftConf();
@@ -214,9 +214,8 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    // ------------------------------------------------------------------ lineages
+    // Lineages
 
-    /** This node as a member. */
     public RaftMember self(boolean voter, int priority) {
         return new RaftMember(nodeId, incarnation, ratis.address(), voter, priority);
     }
@@ -226,7 +225,6 @@ public final class RaftHost implements AutoCloseable {
         return ratis.lineages();
     }
 
-    /** Whether a lineage is open here. */
     public boolean isOpen(UUID lineage) {
         return ratis.isOpen(lineage);
     }
@@ -243,12 +241,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Makes this node ready to be added to a lineage that runs elsewhere. A listener starts as such,
-     * beside the members named; a voter starts without members, so that it never stands for election,
-     * and waits. Then a member calls {@link #addMember}. Harmless when the lineage is open. One that
-     * was closed here goes on with the log that it had.
+     * Prepares this node to be added to a lineage that runs elsewhere; a member then calls {@link #addMember}. A listener
+     * starts with the given members. A voter starts without any, so that it cannot stand for election. Does nothing if the
+     * lineage is open. A lineage that was closed here continues with its old log.
      *
-     * @param spec the members that run, and this node
+     * @param spec the running members, plus this node
      */
     public void joinLineage(RaftGroupSpec spec) throws IOException {
         RaftMember me = requireMember(spec);
@@ -272,16 +269,16 @@ public final class RaftHost implements AutoCloseable {
         showApplied(spec.lineage());
     }
 
-    /** With {@code format} as a new member, unless it was closed here: then with the log that it had. */
+    /** With {@code format}, starts with an empty log, unless an archived log of the lineage can be restored. */
     private void addGroup(RaftGroupSpec spec, boolean format) throws IOException {
         boolean fresh = format && !folder.unarchive(spec.lineage());
         ratis.addGroup(spec, fresh);
     }
 
     /**
-     * Closes a lineage and archives its folder. Nothing is deleted; harmless when it is not open.
+     * Closes a lineage, if it is open, and archives its folder. Nothing is deleted.
      *
-     * @return where it lies now; empty when there was none
+     * @return the folder in the archive; empty if there was no folder
      */
     public synchronized Optional<Path> closeLineage(UUID lineage) throws IOException {
         if (isOpen(lineage)) {
@@ -301,7 +298,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    // ------------------------------------------------------------------ who leads, who belongs
+    // Leadership and membership
 
     /** Whether this node leads and may serve: it has applied everything from earlier terms. */
     public boolean isLeader(UUID lineage) {
@@ -324,40 +321,40 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Adds one member that has called {@link #joinLineage}, or changes how it belongs; call it on any
-     * member. Blocks until the new member has caught up. Harmless when it belongs already.
+     * Adds a node that has called {@link #joinLineage}, or changes its role. Idempotent; may be called on any member. Blocks
+     * until the new member has caught up.
      *
-     * @throws IOException when it was not done within the submit timeout
+     * @throws IOException if the change times out
      */
     public void addMember(UUID lineage, RaftMember member) throws IOException {
         memberChanges.addMember(lineage, member);
     }
 
-    /** As {@link #addMember}, several in one step: no place has a majority on the way. */
+    /** Like {@link #addMember}, but adds several members atomically, so that no site has a majority in between. */
     public void addMembers(UUID lineage, List<RaftMember> added) throws IOException {
         memberChanges.addMembers(lineage, added);
     }
 
     /**
-     * Makes a voter the leader, and the one preferred from now on. While Ratis waits for the voter to
-     * take over the leader takes no writes, so that one that is silent is not even asked.
+     * Makes a voter the leader, and the preferred one from now on. The leader accepts no writes during a transfer, so an
+     * unresponsive voter is refused up front.
      *
-     * @throws IOException when the voter does not answer this node, which leads, and nothing was
-     *     changed; or when it did not take over within {@code timeout}
+     * @throws IOException if this node leads and the voter does not answer it (nothing is changed then), or the voter did not
+     *     take over within {@code timeout}
      */
     public void transferLeadership(UUID lineage, String node, Duration timeout) throws IOException {
         memberChanges.transferLeadership(lineage, node, timeout);
     }
 
-    /** Changes the members in one step, from those that it has then; returns when that is committed. */
+    /** Atomically applies a change to the current members, and blocks until it is committed. */
     public void changeMembers(UUID lineage, UnaryOperator<List<RaftMember>> change)
             throws IOException {
         memberChanges.reconfigure(lineage, change);
     }
 
     /**
-     * Opens a lineage anew in which this node has lost its vote and stays as a listener. Ratis takes that role only
-     * at a start; else it would stand for election when the leader is lost, and close for having no vote.
+     * Reopens a lineage in which this node was demoted to a listener. Ratis assumes that role only at startup; otherwise it
+     * would stand for election when the leader is lost, and then close because it has no vote.
      */
     public synchronized void listenIfDemoted(UUID lineage) throws IOException {
         if (ratis.isDemoted(lineage)) {
@@ -369,7 +366,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    // ------------------------------------------------------------------ writes and reads
+    // Writes and reads
 
     /**
      * Proposes a command, from any member. The future completes with the answer of the state machine,
@@ -377,7 +374,7 @@ public final class RaftHost implements AutoCloseable {
      * IllegalArgumentException} means that the command is too large or malformed.
      *
      * @param epoch of the proposer
-     * @param operation the same when the same thing is asked again: then it is done once
+     * @param operation the idempotency key: a retry with the same id is applied only once
      */
     public CompletableFuture<CommittedWrite> submit(
             UUID lineage, Epoch epoch, StateCommand command, UUID operation) {
@@ -438,31 +435,30 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Blocks until a majority of the voters has answered what this leader sends from now on.
+     * Blocks until a majority of the voters has answered a message sent after this call.
      *
-     * @return false when nobody answered in time, or this node does not lead in this term
+     * @return false on timeout, or if this node does not lead in this term
      */
     public boolean confirmLeadership(UUID lineage, long term) {
         return leaderCalls.confirmLeadership(lineage, term);
     }
 
-    // ------------------------------------------------------------------ tails and seeds
+    // Log tails and seeds
 
     /**
-     * All that this member holds of a lineage: its state and every entry after it, also those that
-     * are not committed. Close the gate for acknowledgements first: what is appended while this runs
-     * may be missing.
+     * Returns this member's applied state and all later entries, including uncommitted ones. Close the acknowledgement gate
+     * first, because entries appended during the call may be missing.
      *
-     * @throws IOException when the lineage is not open, or its log cannot be read
+     * @throws IOException if the lineage is not open, or its log cannot be read
      */
     public LogTail readTail(UUID lineage) throws IOException {
         return logReader.readTail(lineage);
     }
 
     /**
-     * Every entry that this member's log still holds, up to one: what was purged is not among them.
+     * Returns the unpurged entries of this member's log up to {@code lastIndex}.
      *
-     * @throws IOException when the lineage is not open, or its log cannot be read
+     * @throws IOException if the lineage is not open, or its log cannot be read
      */
     public List<LogTail.LogEntry> readLog(UUID lineage, long lastIndex) throws IOException {
         return logReader.readLog(lineage, lastIndex);
@@ -536,7 +532,7 @@ public final class RaftHost implements AutoCloseable {
         return ratis.takeSnapshot(lineage);
     }
 
-    // ------------------------------------------------------------------ events
+    // Events
 
     void applied(UUID lineage, View view) {
         tell(e -> e.applied(lineage, view.term(), view.index(), view.state()));
@@ -590,7 +586,7 @@ public final class RaftHost implements AutoCloseable {
         if (closed.get() || !dead.compareAndSet(false, true)) {
             return;
         }
-        LOG.error("{}: cannot go on: {}", self, what, cause);
+        LOG.error("{}: fatal Raft error: {}", self, what, cause);
         fatal.accept(what);
     }
 
@@ -598,9 +594,7 @@ public final class RaftHost implements AutoCloseable {
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 
-    // ------------------------------------------------------------------ Ratis
-
-    /** What Ratis has of a lineage; a test puts things into its log that no one may propose. */
+    /** Returns Ratis' division of a lineage. Visible for tests that append entries which cannot be proposed. */
     Optional<RaftServer.Division> division(UUID lineage) {
         return ratis.division(lineage);
     }

@@ -33,12 +33,11 @@ public interface RaftHostEventListener {
     /** This node leads and has applied everything from earlier terms: leader's work may start. */
     default void leaderReady(UUID lineage, long term) {}
 
-    /** This node leads no more: leader's work must stop at once. */
+    /** This node has lost leadership, and must stop the leader's work at once. */
     default void notLeader(UUID lineage) {}
 
-    /** Nobody has led for the time of {@code no-leader}; repeated while it lasts. */
+    /** There has been no leader for Ratis' no-leader timeout. Repeated while that lasts. */
     default void noLeader(UUID lineage) {}
 
-    /** The membership has changed. */
     default void membersChanged(UUID lineage) {}
 }

@@ -47,7 +47,7 @@ final class RaftLeaderOperations {
         return new CommittedWrite(lineage, answer.index(), answer.term(), answer.reply());
     }
 
-    /** The short way of the leader; when it has just lost that, the long one. */
+    /** Writes through the local server, and falls back to a client if this node has just lost leadership. */
     private RaftClientReply writeHere(UUID lineage, Message message) throws IOException {
         RaftClientReply reply;
         try {
@@ -63,12 +63,12 @@ final class RaftLeaderOperations {
         if (reply.getStateMachineException() != null) {
             throw reply.getStateMachineException();
         }
-        // "Not leader" may be said of an entry that is in the log already: the operation id makes
-        // asking again safe.
+        // "Not leader" can be returned for an entry that is already logged. The operation id makes
+        // the retry safe.
         return writeThere(lineage, message, true);
     }
 
-    /** Once any attempt may have reached a log, a failure is unknown, and never "not written". */
+    /** Once any attempt may have reached a log, a failure is reported as an unknown outcome, never as "not written". */
     private RaftClientReply writeThere(UUID lineage, Message message, boolean triedHere)
             throws IOException {
         boolean mayBeLogged = triedHere;
@@ -111,7 +111,7 @@ final class RaftLeaderOperations {
                 e);
     }
 
-    /** Returns once this node has applied all that was answered before the call, wherever. */
+    /** Blocks until this node has applied every write that any node acknowledged before the call. */
     void barrier(UUID lineage) throws IOException {
         if (!ratis.isOpen(lineage)) {
             throw ratis.notOpen(lineage);

@@ -17,7 +17,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * Thread-safe. {@link RaftHost} says what callers may expect.
  */
 final class RaftLogReader {
-    /** Tells what is applied of a lineage now. */
+    /** Supplies the currently applied view of a lineage. */
     interface Views {
         View of(UUID lineage) throws SubmitException.Unavailable;
     }

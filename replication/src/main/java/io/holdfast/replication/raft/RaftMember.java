@@ -16,7 +16,6 @@ import java.util.UUID;
  */
 public record RaftMember(
         String nodeId, UUID incarnation, Endpoint raft, boolean voter, int priority) {
-    /** Checks the node id and the port. */
     public RaftMember {
         if (nodeId.isBlank() || nodeId.indexOf('#') >= 0) {
             throw new FormatException("node id", nodeId, 0, "not blank, without '#'");
@@ -24,7 +23,7 @@ public record RaftMember(
         raft.requirePort();
     }
 
-    /** The same member as a voter of this priority. */
+    /** Returns a copy that is a voter with the given priority. */
     public RaftMember asVoter(int newPriority) {
         return new RaftMember(nodeId, incarnation, raft, true, newPriority);
     }

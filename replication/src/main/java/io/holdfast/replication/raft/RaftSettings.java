@@ -5,14 +5,13 @@ import java.time.Duration;
 /**
  * The timeouts and size limits of a {@link RaftHost}.
  *
- * @param electionMin a follower that hears nothing for this long (to {@code electionMax}, at random)
- *     stands for election; at least ten times the round trip between the sites
- * @param electionMax see {@code electionMin}; larger than it
- * @param submitTimeout a command without an answer for this long has an unknown outcome
- * @param snapshotEntries a snapshot is taken after so many entries
- * @param preservedEntries so many entries before a snapshot stay in the log, for slow members
- * @param segmentBytes size of a log file
- * @param freeSpaceMinBytes the server does not start with less free space
+ * @param electionMin the lower bound of the random election timeout; at least ten times the round trip between the sites
+ * @param electionMax the upper bound, larger than {@code electionMin}
+ * @param submitTimeout how long a command may go unanswered before its outcome is unknown
+ * @param snapshotEntries the number of entries between snapshots
+ * @param preservedEntries how many entries before a snapshot stay in the log, for slow members
+ * @param segmentBytes the size of a log file
+ * @param freeSpaceMinBytes the free space that the server needs to start
  */
 public record RaftSettings(
         Duration electionMin,

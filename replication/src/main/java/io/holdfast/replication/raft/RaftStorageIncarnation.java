@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 
 /**
  * The identity of a node's Raft storage: a random UUID in the file {@code incarnation} of its folder,
- * made with the folder. Whoever loses the folder gets a new one, and is another member.
+ * made with the folder. A node that loses the folder gets a new id, and becomes a new member.
  */
 public final class RaftStorageIncarnation {
     private RaftStorageIncarnation() {}

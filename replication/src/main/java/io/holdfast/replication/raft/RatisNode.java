@@ -63,7 +63,7 @@ final class RatisNode {
     private final RaftProperties properties;
     private final Parameters parameters;
 
-    /** Which node listens at an address: whose certificate must answer there. */
+    /** The node whose certificate is expected at each address. */
     private final Map<String, String> dialled = new ConcurrentHashMap<>();
 
     private final Map<UUID, RaftClient> clients = new ConcurrentHashMap<>();
@@ -109,22 +109,22 @@ final class RatisNode {
         return p;
     }
 
-    /** The member that listens at an address; empty for one that this node has never heard of. */
+    /** Returns the node that listens at an address; empty if it is unknown. */
     private Optional<String> nodeAt(@Nullable String host, int port) {
         String address = host + ":" + port;
         if (!dialled.containsKey(address) && server != null) {
-            lineages().forEach(this::members); // after a start only Ratis knows them
+            lineages().forEach(this::members); // after startup, only Ratis knows the addresses
         }
         return Optional.ofNullable(dialled.get(address));
     }
 
-    /** A member as Ratis names it; notes whose certificate must answer at its address. */
+    /** Converts a member to a Ratis peer, and records whose certificate to expect at its address. */
     RaftPeer remembered(RaftMember member) {
         dialled.put(member.raft().toString(), member.nodeId());
         return peer(member);
     }
 
-    // ------------------------------------------------------------------ the server
+    // Server lifecycle
 
     /** Starts the server with every group that its folder holds. */
     RaftServer start(StateMachine.Registry machines) throws IOException {
@@ -142,7 +142,7 @@ final class RatisNode {
         return started;
     }
 
-    /** Ratis ends the process, without a word to us, when it cannot listen. */
+    /** Checks the port first, because Ratis exits the process if it cannot bind. */
     private void requireFreeAddress() throws IOException {
         String host = GrpcConfigKeys.Server.host(properties);
         int port = GrpcConfigKeys.Server.port(properties);
@@ -236,7 +236,7 @@ final class RatisNode {
         callers.shutdown();
     }
 
-    // ------------------------------------------------------------------ what the server knows
+    // Server state
 
     List<UUID> lineages() {
         List<UUID> ids = new ArrayList<>();
@@ -347,7 +347,7 @@ final class RatisNode {
         return hash < 0 ? text : text.substring(0, hash);
     }
 
-    // ------------------------------------------------------------------ calls
+    // Requests
 
     RaftClientRequest request(UUID lineage, Message message, RaftClientRequest.Type type) {
         return RaftClientRequest.newBuilder()
@@ -360,7 +360,7 @@ final class RatisNode {
                 .build();
     }
 
-    /** Asks this node's own server, and waits for the submit timeout at most. */
+    /** Submits a request to the local server, and waits up to the submit timeout. */
     RaftClientReply ask(RaftClientRequest request) throws IOException {
         CompletableFuture<RaftClientReply> reply = running().submitClientRequestAsync(request);
         try {
@@ -375,7 +375,7 @@ final class RatisNode {
         }
     }
 
-    /** The client that finds the leader of a lineage, wherever that is; made at first use. */
+    /** Returns the lazily created client that routes requests to a lineage's leader. */
     RaftClient client(UUID lineage) throws SubmitException.Unavailable {
         RaftClient known = clients.get(lineage);
         if (known != null) {
@@ -435,7 +435,7 @@ final class RatisNode {
         return callers;
     }
 
-    /** How often something may be tried within the submit timeout. */
+    /** Returns how many retries fit into the submit timeout. */
     int attempts() {
         return (int) Math.max(1, settings.submitTimeout().toMillis() / PAUSE_MILLIS);
     }

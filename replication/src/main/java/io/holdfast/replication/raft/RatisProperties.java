@@ -24,16 +24,14 @@ final class RatisProperties {
         org.apache.ratis.RaftConfigKeys.Rpc.setType(p, new EagerCommitGrpc());
         GrpcConfigKeys.Server.setHost(p, BindAddressChooser.host(address.host()));
         GrpcConfigKeys.Server.setPort(p, address.requirePort());
-        // One stream to each follower keeps what EagerCommitGrpc tells behind the entries that it
-        // tells
-        // of.
+        // A single stream per follower keeps EagerCommitGrpc's commit notices behind their entries.
         GrpcConfigKeys.Server.setHeartbeatChannel(p, false);
         RaftServerConfigKeys.setStorageDir(
                 p, List.of(folder.resolve(RaftFolder.LINEAGES).toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(p, folder.resolve(RaftFolder.ARCHIVE).toFile());
         RaftServerConfigKeys.setStorageFreeSpaceMin(p, SizeInBytes.valueOf(s.freeSpaceMinBytes()));
         RaftServerConfigKeys.setCloseThreshold(p, seconds(60));
-        // Ratis looks for pauses of the JVM as often as this, and twice a second at least.
+        // Ratis checks for JVM pauses at this interval, and at least twice a second.
         RaftServerConfigKeys.setSleepDeviationThreshold(p, millis(Duration.ofMillis(500)));
         TimeDuration min = millis(s.electionMin());
         TimeDuration max = millis(s.electionMax());
@@ -65,11 +63,10 @@ final class RatisProperties {
         RaftServerConfigKeys.Log.setPurgeGap(p, (int) Math.min(1024, s.snapshotEntries()));
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
-        // It loses entries; FollowerAppendOrder takes its place.
+        // This Ratis feature loses entries; FollowerAppendOrder replaces it.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
-        // An entry after each commit, to remember it: a second fsync of every member for each
-        // write, and a
-        // follower hears of the commit after that. AppliedIndexFile remembers it without.
+        // Logging each commit would cost every member a second fsync per write, and delay commit
+        // notices. AppliedIndexFile records the commit instead.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(p, SizeInBytes.valueOf("1MB"));
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(p, TimeDuration.ONE_MILLISECOND);

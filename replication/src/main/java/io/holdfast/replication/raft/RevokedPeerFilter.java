@@ -64,7 +64,7 @@ record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
         };
     }
 
-    /** What is thrown closes the call. */
+    /** The exception closes the call. */
     private void require(SSLSession session) {
         try {
             Certificate peer = session.getPeerCertificates()[0];

@@ -38,7 +38,7 @@ final class SnapshotFile {
 
     static void write(Path file, Content content) throws IOException {
         ByteString state = content.state().toBytes();
-        // One copy beside the state's bytes, which may be a tenth of the heap.
+        // Make only one copy: the serialized state may take a tenth of the heap.
         ByteBuffer out = ByteBuffer.allocate(HEADER + state.size() + DIGEST);
         out.putInt(MAGIC)
                 .putInt(VERSION)
@@ -55,7 +55,7 @@ final class SnapshotFile {
         byte[] bytes = Files.readAllBytes(file);
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < HEADER + DIGEST || in.getInt() != MAGIC) {
-            throw damaged(file, "it is no snapshot, or too short");
+            throw damaged(file, "it is not a snapshot, or too short");
         }
         int version = in.getInt();
         if (version != VERSION) {
@@ -72,11 +72,11 @@ final class SnapshotFile {
         long index = in.getLong();
         int length = in.getInt();
         if (length != bytes.length - HEADER - DIGEST) {
-            throw damaged(file, "its length does not fit");
+            throw damaged(file, "its length does not match");
         }
         byte[] expected = Arrays.copyOfRange(bytes, HEADER + length, bytes.length);
         if (!MessageDigest.isEqual(expected, sha256(bytes, HEADER + length))) {
-            throw damaged(file, "its checksum does not fit");
+            throw damaged(file, "its checksum does not match");
         }
         ByteString state = UnsafeByteOperations.unsafeWrap(bytes, HEADER, length);
         return new Content(ClusterState.parse(state), term, index);

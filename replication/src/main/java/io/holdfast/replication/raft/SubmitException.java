@@ -8,20 +8,15 @@ public abstract sealed class SubmitException extends IOException {
         super(message, cause);
     }
 
-    /** Certainly not done: the lineage is not open here, or nobody leads it. Try again later. */
+    /** The command had no effect: the lineage is not open here, or has no leader. Retry later. */
     public static final class Unavailable extends SubmitException {
-        /** Tells why. */
         public Unavailable(String message, @org.jspecify.annotations.Nullable Throwable cause) {
             super(message, cause);
         }
     }
 
-    /**
-     * May have been done, or may still be done. Ask again with the same operation id, or read; never
-     * undo.
-     */
+    /** The command may have been applied, or may still be. Retry with the same operation id, or read the state; never undo. */
     public static final class OutcomeUnknown extends SubmitException {
-        /** Tells what is known. */
         public OutcomeUnknown(String message, @org.jspecify.annotations.Nullable Throwable cause) {
             super(message, cause);
         }

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 final class BackgroundCommitter {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
 
-    /** Of so many clients at once. */
+    /** Each client has at most one background commit. */
     private static final int MOST_SLOW = 8;
 
     private static final int MOST_ANSWERS = 32;
@@ -47,27 +47,30 @@ final class BackgroundCommitter {
     private final int share;
     private final LongSupplier nanos;
 
-    /** By client, when the time that the log has waited for it is made up for. */
+    /** By client, the {@code nanoClock} time at which its past commit waits are paid off. */
     private final Map<UUID, Long> evenAt = new HashMap<>();
 
     private final Map<UUID, Slow> byClient = new HashMap<>();
 
-    /** What the peer lacked of pieces, until they are tried again. That it has one, it says itself. */
+    /**
+     * The frames that the peer lacked, by piece, kept until the piece is retried. Successes are not kept: the peer reports
+     * those.
+     */
     private final SequencedMap<ChunkId, List<ChunkId>> answers = new LinkedHashMap<>();
 
-    /** @param look after which a piece is tried again; the log waits for a fifth of that */
+    /** @param retryInterval how often a piece is retried; the shipper waits a fifth of that for a commit */
     static BackgroundCommitter atPool(Duration look, LongSupplier nanos) {
         return new BackgroundCommitter(look.dividedBy(5), 4, nanos);
     }
 
-    /** A single store remembers what it has proven, so few commits take long there. */
+    /** A single store caches what it has verified, so few of its commits are slow. */
     static BackgroundCommitter atOneStore() {
         return new BackgroundCommitter(Duration.ofSeconds(5), 0, System::nanoTime);
     }
 
     /**
-     * @param patience how long the log waits for a commit
-     * @param share it waits for one client for this part of its time at most; 0 for no such bound
+     * @param foregroundTimeout how long the shipper waits for a commit
+     * @param shareDivisor one client gets at most 1/{@code shareDivisor} of the shipper's time; 0 for no limit
      */
     private BackgroundCommitter(Duration patience, int share, LongSupplier nanos) {
         this.share = share;
@@ -78,7 +81,7 @@ final class BackgroundCommitter {
     /**
      * Commits a piece.
      *
-     * @return what the peer lacks of it; no list when the piece is to be tried again later
+     * @return the frames that the peer lacks; an empty optional if the piece must be retried later
      */
     Optional<List<ChunkId>> commit(
             PieceHeader piece, StorageSession session, Callable<List<ChunkId>> call)
@@ -113,8 +116,7 @@ final class BackgroundCommitter {
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RemoteException.Unavailable busy && busy.fromServer()) {
                 return Optional
-                        .empty(); // as a rule it proves the same piece for another member of this
-                // site
+                        .empty(); // usually busy verifying the same piece for another member of this site
             }
             throw e.getCause() instanceof IOException failure
                     ? failure
@@ -127,14 +129,14 @@ final class BackgroundCommitter {
         }
     }
 
-    /** @return false while there is none */
+    /** @return false while the commit is still running */
     private boolean takeAnswer(Slow slow) {
         if (!slow.lacks().isDone()) {
             return false;
         }
         if (slow.lacks().isCompletedExceptionally()) {
             log.warn(
-                    "The commit of backup {} is tried again: {}",
+                    "The commit of backup {} failed; will retry: {}",
                     slow.piece(),
                     slow.lacks().exceptionNow().getMessage());
         } else if (!slow.lacks().resultNow().isEmpty()) {
@@ -146,7 +148,7 @@ final class BackgroundCommitter {
         return true;
     }
 
-    /** Runs something once no commit goes on in a session: at once, or in the thread of the last one. */
+    /** Runs an action once the session has no commit in progress: at once, or on the thread of the last commit. */
     void after(StorageSession session, Runnable then) {
         var _ =
                 CompletableFuture.allOf(

@@ -3,15 +3,15 @@ package io.holdfast.replication.ship;
 import io.holdfast.chunk.LogPosition;
 
 /**
- * Measures a catch-up: what a peer lacked when it was reached, and what was sent because of it. A peer
- * may hold frames that stand behind the cursor; they are taken off as it says so. Thread-safe.
+ * Measures a catch-up: the backlog when the peer was reached, and how much of it was sent. Frames beyond the cursor that the
+ * peer turns out to have are subtracted from the backlog. Thread-safe.
  */
 final class CatchUpMeter {
     private LogPosition end = LogPosition.START;
     private LogPosition walked = LogPosition.START;
     private ShipStatus.CatchUp now = ShipStatus.CatchUp.NONE;
 
-    /** A peer was reached; one that is still catching up goes on. */
+    /** Starts measuring when a peer is reached, unless a catch-up is already in progress. */
     synchronized void begin(LogPosition from, LogPosition upTo, long frames, long bytes) {
         if (!now.done() || frames == 0) {
             return;
@@ -21,12 +21,12 @@ final class CatchUpMeter {
         now = new ShipStatus.CatchUp(false, frames, bytes, 0, 0);
     }
 
-    /** Forgets all: the peer's store is another one. */
+    /** Called when the peer's store was replaced. */
     synchronized void forget() {
         now = ShipStatus.CatchUp.NONE;
     }
 
-    /** The peer has this frame already, if it was not sent before the connection broke. */
+    /** Subtracts a frame that the peer already has, unless it was counted before a reconnect. */
     synchronized void had(LogPosition after, long bytes) {
         if (counts(after) && after.compareTo(walked) > 0) {
             walked = after;
@@ -40,7 +40,6 @@ final class CatchUpMeter {
         }
     }
 
-    /** This frame was sent. */
     synchronized void moved(LogPosition after, long bytes) {
         if (counts(after)) {
             walked = after.compareTo(walked) > 0 ? after : walked;
@@ -54,7 +53,7 @@ final class CatchUpMeter {
         }
     }
 
-    /** This frame was sent before its turn; what is said of it afterwards counts no more. */
+    /** Counts a frame that was sent ahead of log order, at most once. */
     synchronized void movedAhead(LogPosition after, long bytes) {
         if (after.compareTo(walked) > 0) {
             moved(after, bytes);
@@ -65,7 +64,7 @@ final class CatchUpMeter {
         return !now.done() && after.compareTo(end) <= 0;
     }
 
-    /** Everything up to here is durable at the peer, or cannot be shipped. */
+    /** Records that all frames up to {@code position} are durable at the peer, or cannot be shipped. */
     synchronized void reached(LogPosition position) {
         if (!now.done() && position.compareTo(end) >= 0) {
             now =

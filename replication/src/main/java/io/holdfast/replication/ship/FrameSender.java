@@ -32,7 +32,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
     private static final int COMMIT_ROUNDS = 1_000;
 
-    /** After this round of a commit, counted from 0, more than single chunks are lacking. */
+    /** If a commit still reports missing frames in this round (counted from 0), all frames of the piece are offered. */
     private static final int LAST_SMALL_ROUND = 2;
 
     private static final int OFFERED_AT_ONCE = 4_096;
@@ -49,19 +49,18 @@ final class FrameSender implements PriorityShipper.PeerLink {
         /** As {@link PriorityShipper.PeerLink#commit}. */
         Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
 
-        /** Whether a piece is not to be committed there. */
+        /** Whether a piece must not be committed at the peer. */
         boolean skips(ChunkId piece);
 
-        /** Whether so long a rest of the log may be a revoked client's flood. */
+        /** Whether a backlog of this size may be a flood of data from a revoked client. */
         boolean mayBeAFlood(long bytes);
 
         /** Waits until the rate limit lets a frame of this size go. */
         void awaitTurn(int bytes) throws IOException;
 
-        /** Whether the rate limit has made a batch outlast the session, for whose end the peer's collector waits. */
+        /** Whether throttling has kept the session open too long. The peer's garbage collector waits for it to end. */
         boolean endsBatch();
 
-        /** Notes that the peer has answered. */
         void heard();
     }
 
@@ -101,7 +100,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
         return next;
     }
 
-    /** The stream's number for the frame that was sent last; 0 for none. */
+    /** Returns the stream sequence number of the last frame sent; 0 if none. */
     long sent() {
         return sent;
     }
@@ -128,15 +127,15 @@ final class FrameSender implements PriorityShipper.PeerLink {
     }
 
     /**
-     * Ships the frames that follow {@link #next}, in order,  until the shipper is paused or closed.
+     * Ships the frames after {@link #nextPosition} in order, until the shipper is paused or closed.
      *
-     * @return false when one must wait for room at the peer
+     * @return false if a frame must wait for free space at the peer
      */
     boolean ship(List<ChunkStore.TailEntry> batch) throws IOException {
         List<ChunkId> ids = new ArrayList<>(batch.size());
         batch.forEach(frame -> ids.add(frame.id()));
 
-        var _ = priority.takeTurn(this); // also where the first frame fails again and again
+        var _ = priority.takeTurn(this); // first, in case the first frame keeps failing
         BitSet missing = missing(ids);
         if (!missing.isEmpty() && yieldsToPieces()) {
             return true;
@@ -172,7 +171,11 @@ final class FrameSender implements PriorityShipper.PeerLink {
         return true;
     }
 
-    /** Where the rest of the log does not fit at the peer, or may be a revoked client's flood, complete backups go first. @return whether one had a turn */
+    /**
+     * Lets complete backups go first if the backlog does not fit at the peer, or may be a revoked client's flood.
+     *
+     * @return whether the priority shipper ran
+     */
     private boolean yieldsToPieces() throws IOException {
         askForRoom();
         long rest = local.stretch(next, local.durableEnd()).bytes();
@@ -228,7 +231,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
         return lacks;
     }
 
-    /** Gives the peer those of the expected pieces that it lacks and this store has. */
+    /** Sends the expected pieces that this store has and the peer lacks. */
     void giveExpected(List<ChunkId> expected, int most) throws IOException {
         List<ChunkId> pieces = new ArrayList<>();
         for (ChunkId piece : expected) {
@@ -251,7 +254,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
         }
     }
 
-    /** Whether the local store has let go of a frame: it is no loss then that it is not there. */
+    /** Whether the local store has garbage-collected a frame, so that the peer does not need it either. */
     private boolean isSwept(ChunkId id) {
         try {
             local.read(id);
@@ -283,13 +286,14 @@ final class FrameSender implements PriorityShipper.PeerLink {
         meter.moved(frame.after(), frame.frameBytes());
     }
 
-    /** A client has had its share of the peer's room. */
+    /** The client has exhausted its space budget at the peer. */
     private static final class NoRoom extends IOException {}
 
     /**
-     * Sends a frame that the log's order has passed, at its client's cost: the peer may have swept much of what a long job has sent.
+     * Resends a frame that lies before the cursor, on its client's budget: the peer may have swept much of what a long job
+     * sent.
      *
-     * @return false when it is not whole here
+     * @return false if the frame is missing or corrupt here
      */
     private boolean sendAgain(UUID owner, ChunkId id) throws IOException {
         byte[] bytes;
@@ -355,7 +359,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
                 progress = false;
             }
             if (!progress || round == COMMIT_ROUNDS) {
-                // In a pool the member that comes last commits it.
+                // In a pool, the last member to finish commits the piece.
                 boolean ofOthers = lacks.stream().allMatch(local.pooling()::isElsewhere);
                 log.atLevel(ofOthers || book.isStuck(id) ? Level.DEBUG : Level.WARN)
                         .log(
@@ -373,8 +377,8 @@ final class FrameSender implements PriorityShipper.PeerLink {
     }
 
     /**
-     * Offers all that a piece reaches. A commit names only the uppermost of what the peer lacks, so it would take a round
-     * for each level, and a client makes its manifest as deep as it likes. Takes two bits for each frame of the store.
+     * Offers all frames that are reachable from a piece. A commit reports only the topmost missing frames, so it would need a
+     * round per level, and the client controls the manifest's depth. Uses two bits for each frame of the store.
      */
     private void offerAllBelow(UUID owner, ChunkId piece) throws IOException {
         settle();
@@ -384,7 +388,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
             walk.add(piece);
             List<ChunkId> ids = new ArrayList<>();
             while (walk.hasNext()) {
-                ChunkId id = walk.next(_ -> {}); // the next commit names what is not here either
+                ChunkId id = walk.next(_ -> {}); // the next commit reports frames that are missing here too
                 if (!id.equals(piece)) {
                     ids.add(id);
                 }

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>All methods are thread-safe.
  *
- * <p>Longer than 700 lines because every wait of a connection, for the log, for room or for the rate limit, uses the lock and the
+ * <p>Longer than 700 lines because every wait of a connection, for the log, for free space or for the rate limit, uses the lock and the
  * condition by which pausing and closing end it.
  */
 public final class FrameShipper implements AutoCloseable {
@@ -55,28 +55,28 @@ public final class FrameShipper implements AutoCloseable {
     private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
     private static final int RETRY_GROWTH = 60;
 
-    /** How long a growing log is let grow before its end is offered, unless it has grown by so many bytes. */
+    /** How long to wait for a small batch to grow, unless it already has {@link #MIN_BATCH_BYTES}. */
     private static final Duration GATHER = Duration.ofMillis(20);
 
     private static final long GATHER_BYTES = 2 << 20;
 
-    /** A backlog is long from so many times what may be in flight: a gigabyte. */
+    /** A backlog counts as long above this multiple of the in-flight limit: by default, a gigabyte. */
     private static final int LONG_BACKLOG = 32;
 
     /** The rate of a shipper that is not limited. */
     public static final long NO_LIMIT = Long.MAX_VALUE;
 
-    /** How soon a shipper that waits notices another rate. */
+    /** How often a throttled shipper checks for a changed rate limit. */
     private static final Duration RATE_POLL = Duration.ofMillis(250);
 
     /** The priority of a piece when the peer lacks space for all. */
     public enum Claim {
         FIRST,
 
-        /** When none of the first can be sent. */
+        /** Sent only when no {@link #FIRST} piece can be. */
         LAST,
 
-        /** Left to the log's order. */
+        /** No priority: shipped in log order. */
         NONE
     }
 
@@ -96,7 +96,7 @@ public final class FrameShipper implements AutoCloseable {
     private final SendPacer pacer;
     private final ShipFlowMeter flow;
 
-    /** Where the meter's window began. Guarded by {@link #flow}. */
+    /** The log position at the start of the flow meter's window. Guarded by {@link #flowMeter}. */
     private LogPosition measuredFrom = LogPosition.START;
 
     private final PriorityShipper priority;
@@ -118,7 +118,7 @@ public final class FrameShipper implements AutoCloseable {
     private @Nullable UUID peerIncarnation;
     private @Nullable Instant lastContact;
 
-    // Of the shipping thread alone.
+    // Confined to the shipping thread.
     private @Nullable ShipCursor cursor;
     private LogPosition saved = LogPosition.START;
     private long savedAt = System.nanoTime();
@@ -128,15 +128,13 @@ public final class FrameShipper implements AutoCloseable {
     private int problemsBefore;
 
     /**
-     * A shipper, not started.
+     * Creates a shipper without starting it.
      *
-     * @param local the store to follow
      * @param peerName the peer's address, for display
-     * @param peer a storage or a pool; its channels stay the caller's
-     * @param epoch this site's epoch, asked for every call
-     * @param cursorFolder where the cursor is kept
-     * @param clock for the time of the last contact
-     * @param nanoClock divides the time between the log and other work, and measures rates
+     * @param peer a storage or a pool; the caller keeps ownership of its channels
+     * @param epoch supplies this site's epoch for every call
+     * @param clock gives the time of the last contact
+     * @param nanoClock schedules log-order and priority shipping, and measures rates
      */
     public FrameShipper(
             ChunkStore local,
@@ -179,7 +177,6 @@ public final class FrameShipper implements AutoCloseable {
                         .unstarted(() -> calls.run(this::run));
     }
 
-    /** Starts; returns this. */
     public FrameShipper start() {
         thread.start();
         return this;
@@ -195,12 +192,11 @@ public final class FrameShipper implements AutoCloseable {
         change(() -> calm = isCalm);
     }
 
-    /** Goes on after {@link #pause}. */
     public void resume() {
         change(() -> paused = false);
     }
 
-    /** Limits the bytes of chunks and manifests that are sent per second, from now on; {@link #NO_LIMIT} ends that. */
+    /** Sets the limit in bytes of chunks and manifests per second; {@link #NO_LIMIT} removes it. */
     public void limit(long rate) {
         bytesPerSecond = rate;
     }
@@ -291,7 +287,7 @@ public final class FrameShipper implements AutoCloseable {
         return lagFrames == 0 ? ShipStatus.State.CAUGHT_UP : ShipStatus.State.SHIPPING;
     }
 
-    /** Stops; calls in progress are cut. The local store and the channel stay the caller's. */
+    /** Stops, and cancels calls in progress. Closes neither the local store nor the channel. */
     @Override
     public void close() {
         change(() -> closed = true);
@@ -316,7 +312,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    // ------------------------------------------------------------ the thread
+    // Shipping thread
 
     private void run() {
         while (!isClosed()) {
@@ -328,7 +324,7 @@ public final class FrameShipper implements AutoCloseable {
                 failed(e);
                 if (e.stale()) {
                     Epoch own = epoch.get();
-                    // One that cannot be is not waited for.
+                    // Do not wait for an implausible epoch.
                     Epoch max = e.maxEpoch().filter(m -> m.mayFollow(own)).orElse(own);
                     change(() -> {
                         staleBelow = max;
@@ -336,8 +332,7 @@ public final class FrameShipper implements AutoCloseable {
                     });
                 }
             } catch (IOException | RuntimeException | OutOfMemoryError e) {
-                // Memory beside the heap may be full for a moment, and that does not end the
-                // process.
+                // Off-heap memory may be exhausted briefly, which does not end the process.
                 failed(e);
             }
         }
@@ -353,7 +348,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** Waits a moment, and says no, when shipping is paused or this site's epoch is stale. */
+    /** Returns false, after a short wait, while shipping is paused or this site's epoch is stale. */
     private boolean mayShip() {
         Epoch now = epoch.get();
         lock.lock();
@@ -387,7 +382,7 @@ public final class FrameShipper implements AutoCloseable {
             boolean news = !message.equals(lastError);
             lastError = message;
             if (news) {
-                log.warn("Shipping to {} failed, it will continue: {}", peerName, message);
+                log.warn("Shipping to {} failed; will retry: {}", peerName, message);
             }
             backoffMillis =
                     Math.min(
@@ -404,7 +399,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** Waits for a signal; holds the lock. The thread is never interrupted: files would close. */
+    /** Waits for a signal; the caller holds {@code lock}. The thread is never interrupted, since that would close file channels. */
     private void rest(Duration atMost) {
         try {
             long seen = signals;
@@ -417,7 +412,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** One connection: until it fails, or the shipper is paused or closed. */
+    /** Ships over one session until it fails or gets too old, or the shipper is paused or closed. */
     private void ship() throws IOException {
         StorageSession session = client.replicate(UUID.randomUUID());
         contacted(session.storeIncarnation());
@@ -425,7 +420,7 @@ public final class FrameShipper implements AutoCloseable {
         LogPosition end = local.durableEnd();
         ChunkStore.LogRange lag = lag(book.resume(), end);
         meter.begin(book.resume(), end, lag.frames(), lag.bytes());
-        // The members of a pool have a connection each, and together would take too many of the
+        // Pool members use one stream each; otherwise they would together take too many of the
         // peer's streams.
         try (StorageClient.PutStream put =
                 local.pooling().isPooled() ? client.put(session) : client.putUnordered(session)) {
@@ -440,8 +435,8 @@ public final class FrameShipper implements AutoCloseable {
     }
 
     /**
-     * A peer bounds its sessions, and a pool lets no member go that has one. In a thread of its own, which {@link #close}
-     * neither cuts nor waits for: the peer may be lost.
+     * Closes a session, because a peer limits their number and a pool member with one cannot leave. Runs on its own thread,
+     * which {@link #close} neither cancels nor awaits, since the peer may be unreachable.
      */
     private void release(StorageSession session) {
         try {
@@ -451,7 +446,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** Notes an answer of the peer; another incarnation is begun from its own cursor. */
+    /** Records an answer from the peer. If its store has a new incarnation, switches to the cursor for that one. */
     private void contacted(UUID incarnation) {
         boolean other;
         lock.lock();
@@ -468,7 +463,7 @@ public final class FrameShipper implements AutoCloseable {
             LogPosition from = cursor.load();
             if (from.compareTo(local.durableEnd()) > 0) {
                 log.warn(
-                        "The cursor to {} is at {}, behind the end {} of the local log; beginning"
+                        "The cursor to {} is at {}, beyond the end {} of the local log; beginning"
                                 + " from the start",
                         peerName,
                         from,
@@ -484,7 +479,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** Something has become durable there, or nothing is left: only now an error is over. */
+    /** Called when frames became durable at the peer or nothing is left to send. A mere reconnect does not clear an error. */
     private void advanced() {
         lock.lock();
         try {
@@ -512,7 +507,7 @@ public final class FrameShipper implements AutoCloseable {
         savedAt = System.nanoTime();
     }
 
-    /** One connection: decides when its {@link FrameSender} sends, rests and tries again. */
+    /** One connection, which decides when its {@link FrameSender} sends, waits and retries. */
     private final class Run implements FrameSender.Connection {
         private final StorageSession session;
         private final StorageClient.PutStream put;
@@ -624,7 +619,7 @@ public final class FrameShipper implements AutoCloseable {
             return throttled && isOld();
         }
 
-        /** A batch costs both sites a call: a full one, and the last frames of a job, are worth it at once. */
+        /** Whether to send a batch without waiting for more frames: it is full, large, or ends a job. Each batch costs an RPC. */
         private boolean isWorthACall(List<ChunkStore.TailEntry> batch) {
             return batch.size() == options.batchFrames()
                     || batch.getLast().kind() == FrameKind.PIECE
@@ -632,7 +627,7 @@ public final class FrameShipper implements AutoCloseable {
                             >= GATHER_BYTES;
         }
 
-        /** The log waits for room, until it is time to ask the peer again. */
+        /** Runs only the priority shipper while log order waits for free space, until the peer is due to be queried again. */
         private void overtakeOnly() throws IOException {
             long began = System.nanoTime();
             while (goOn() && System.nanoTime() - began < options.retryDamage().toNanos()) {
@@ -672,13 +667,13 @@ public final class FrameShipper implements AutoCloseable {
                 heardAt = now;
                 if (!incarnation.equals(session.storeIncarnation())) {
                     throw new RemoteException.Unavailable(
-                            "The peer's store is another one now, " + incarnation, null);
+                            "The peer's store has a new incarnation, " + incarnation, null);
                 }
                 contacted(incarnation);
             }
         }
 
-        /** All has been sent: wait for acknowledgements, growth, or the time to look after things. */
+        /** Called when all is sent: awaits acknowledgements, runs periodic checks and retries, and waits for the log to grow. */
         private void idle() throws IOException {
             put.awaitDurable(sender.sent());
             book.durable(sender.sent());
@@ -724,7 +719,6 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** A description for logs. */
     @Override
     public String toString() {
         return "Shipper[to " + peerName + " at " + book.position() + "]";

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  * Confined to the shipper's thread, except for {@link #complaint}.
  */
 final class PeerSpaceBudgets {
-    /** Stands for the log's order, where a client is asked for. */
+    /** The pseudo client id to which log-order shipping is charged. */
     static final UUID LOG = new UUID(0, 0);
 
     private static final String DISK_FULL =
@@ -35,16 +35,16 @@ final class PeerSpaceBudgets {
     private boolean heard;
     private int members = 1;
 
-    /** Bytes that the log has still to offer. */
+    /** The bytes that log-order shipping has yet to offer. */
     private long backlog;
 
-    // As the peer has told them, less what was sent since.
+    // The free space that the peer last reported, less what was sent since.
     private FreeSpace disk = new FreeSpace(0, 0);
     private FreeSpace index = new FreeSpace(0, 0);
 
     private volatile String complaint = "";
 
-    /** @param fresh how long it counts what the peer has told */
+    /** @param statusTtl how long the peer's reported status stays valid */
     PeerSpaceBudgets(Duration fresh, LongSupplier nanos) {
         this.freshNanos = fresh.toNanos();
         this.nanos = nanos;
@@ -61,7 +61,7 @@ final class PeerSpaceBudgets {
         return !heard || nanos.getAsLong() - heardAt >= freshNanos;
     }
 
-    /** Notes what the peer says while nothing is on its way there. */
+    /** Records the peer's status, which must have been queried with no frames in flight. */
     void heard(StoreStatus peer) {
         heard = true;
         heardAt = nanos.getAsLong();
@@ -70,7 +70,7 @@ final class PeerSpaceBudgets {
         index = FreeSpace.ofIndex(peer.frames() / members, peer.freeFrames() / members);
     }
 
-    /** Takes space for a frame that is about to be sent for a client or the {@link #LOG}; false when it must wait. */
+    /** Reserves space for a frame of a client or of {@link #LOG_ORDER}. Returns false if the frame must wait. */
     boolean take(UUID sender, int bytes) {
         ClientBudget budget = budgets.of(sender.toString());
         boolean isLog = sender.equals(LOG);
@@ -89,7 +89,11 @@ final class PeerSpaceBudgets {
         return fits;
     }
 
-    /** Notes how long the backlog is. @return whether the log's order would have to wait before it has sent that */
+    /**
+     * Records the size of the backlog.
+     *
+     * @return whether log-order shipping would run out of space before it has sent the backlog
+     */
     boolean isShortOf(long bytes) {
         backlog = bytes;
         return !complaint.isEmpty() || !coversBacklog();
@@ -105,7 +109,7 @@ final class PeerSpaceBudgets {
         complaint = "";
     }
 
-    /** Why the log's order waits, for display; empty while it does not. */
+    /** Returns why log-order shipping is waiting, for display; empty if it is not. */
     String complaint() {
         return complaint;
     }

@@ -45,30 +45,37 @@ final class PriorityShipper {
     private static final int OFFERED_AT_ONCE = 1_024;
     private static final int TURNS_A_LOOK = 10;
 
-    /** The link drains before and after a turn. On a long link, a turn lasts this many times as long, so that it is rarely idle. */
+    /**
+     * The link drains before and after a turn. A turn lasts this multiple of the drain time, so a high-latency link is rarely
+     * idle.
+     */
     private static final int DRAINS_A_TURN = 20;
 
-    /** The way to the peer. */
+    /** The connection to the peer. */
     interface PeerLink {
-        /** Waits until all that was sent is durable there. */
+        /** Waits until all sent frames are durable at the peer. */
         void settle() throws IOException;
 
-        /** Which of these the peer lacks. */
+        /** Returns the indexes of the frames that the peer lacks. */
         BitSet missing(List<ChunkId> ids) throws IOException;
 
-        /** Takes room at the peer for a frame of this client; false when there is none for it. */
+        /** Reserves space at the peer for a client's frame. Returns false if the client has none left. */
         boolean takeRoom(UUID client, int bytes) throws IOException;
 
         /** Sends a DATA or NODE frame. */
         void put(byte[] frame) throws IOException;
 
-        /** Commits a piece, or answers what the peer lacks of it; no list when it is to be tried again later. */
+        /**
+         * Commits a piece.
+         *
+         * @return the frames that the peer lacks; an empty optional if the piece must be retried later
+         */
         Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
     }
 
     private final ChunkStore local;
 
-    /** Only to number frames, which pins none. */
+    /** Used only to map frame ids to numbers, which pins nothing. */
     private final ClientVisibleFrames.Frames frames;
 
     private final Supplier<List<ChunkId>> expected;
@@ -78,36 +85,39 @@ final class PriorityShipper {
     private final long turnNanos;
     private final FrameSet sent = new FrameSet();
 
-    /** Expected at the last look, oldest first. */
+    /** The expected pieces at the last check, oldest first. */
     private Map<ChunkId, Piece> pieces = Map.of();
 
-    /** Null until the log has not fitted once. */
+    /** Null until the backlog first exceeds the peer's space. */
     private @Nullable UnshippedPieces unshipped;
 
-    /** Where the log stands, while its rest does not fit; else null. */
+    /** The position of log-order shipping while the backlog does not fit at the peer; otherwise null. */
     private @Nullable LogPosition crampedAt;
 
     private long lookAt;
     private long turnAt;
 
-    /** An expected piece, and how far it has come. */
+    /** An expected piece and its shipping progress. */
     static final class Piece {
         final ChunkId id;
         final MarkQueue toOffer = new MarkQueue();
 
-        /** Null until it has waited from one look to the next. */
+        /** Null until the piece has been expected in two consecutive checks. */
         @Nullable UUID client;
 
         long usedNanos;
         boolean over;
 
-        /** Whether it has room only where the log's order has. */
+        /** Whether the piece is charged to the budget of log-order shipping instead of its client's. */
         boolean isLast;
 
-        /** Until the next look: its client has no space at the peer or a slow commit, or other members have to send the rest. */
+        /**
+         * Set until the next check if the client has no space at the peer or a slow commit, or other members must send the
+         * rest.
+         */
         boolean waits;
 
-        /** Whether that is for room. */
+        /** Whether the piece is waiting for free space at the peer. */
         boolean lacksRoom;
 
         Piece(ChunkId id) {
@@ -116,10 +126,9 @@ final class PriorityShipper {
     }
 
     /**
-     * @param expected the complete pieces that the peer is not known to have, oldest first
-     * @param claims as {@link ShipPriorities#claims}
-     * @param look how often they are asked for
-     * @param nanos the clock that turns are taken by
+     * @param expected supplies the complete pieces that the peer is not known to have, oldest first
+     * @param claims see {@link ShipPriorities#claims}
+     * @param checkInterval how often both are queried
      */
     PriorityShipper(
             ChunkStore local,
@@ -138,7 +147,7 @@ final class PriorityShipper {
         this.turnAt = lookAt;
     }
 
-    /** Forgets all: the backlog is over, or the peer's store is another one. */
+    /** Called when the backlog is cleared, or the peer's store was replaced. */
     void forget() {
         pieces = Map.of();
         sent.clear();
@@ -146,12 +155,15 @@ final class PriorityShipper {
         crampedAt = null;
     }
 
-    /** Says that the rest of the log fits at the peer. */
     void fits() {
         crampedAt = null;
     }
 
-    /** Says that the log does not fit from here on; takes a turn at once if the log has to wait for one. @return whether it has */
+    /**
+     * Records that the backlog from {@code at} does not fit at the peer, and takes a turn at once if a piece should go first.
+     *
+     * @return whether a turn was taken
+     */
     boolean goesFirst(LogPosition at, PeerLink line) throws IOException {
         UnshippedPieces all = unshipped == null ? new UnshippedPieces(local, frames) : unshipped;
         unshipped = all;
@@ -172,7 +184,11 @@ final class PriorityShipper {
         return number >= 0 && sent.contains(number);
     }
 
-    /** Sends for a moment, if it is time for that; cheap if not. @return whether it was */
+    /**
+     * Ships for one time slice if a turn is due; cheap otherwise.
+     *
+     * @return whether a turn was taken
+     */
     boolean takeTurn(PeerLink line) throws IOException {
         if (nanos.getAsLong() - turnAt < 0) {
             return false;
@@ -247,7 +263,8 @@ final class PriorityShipper {
 
     private void step(Piece piece, PeerLink line, long end) throws IOException {
         long began = nanos.getAsLong();
-        // A piece that breaks the connection at once must not be the first in each new one.
+        // Charge a full turn on failure, so that a piece that breaks the connection does not go
+        // first after each reconnect.
         long least = turnNanos;
         try {
             if (piece.toOffer.isEmpty()) {
@@ -285,13 +302,13 @@ final class PriorityShipper {
         piece.waits = piece.toOffer.isEmpty();
     }
 
-    /** Below a node that the peer has, nothing is offered: the commit names what lacks there. */
+    /** Offers a batch of the piece's frames. Skips the subtree of a node that the peer has; the commit reports any gaps in it. */
     private void offer(Piece piece, PeerLink line, long end) throws IOException {
         List<Integer> numbers = new ArrayList<>();
         while (numbers.size() < OFFERED_AT_ONCE && !piece.toOffer.isEmpty()) {
             numbers.add(piece.toOffer.next());
         }
-        numbers.sort(null); // as they lie in the packs
+        numbers.sort(null); // read in pack order
         List<ChunkId> ids = numbers.stream().map(frames::id).toList();
         BitSet missing = line.missing(ids);
         int first = missing.nextSetBit(0);
@@ -326,7 +343,7 @@ final class PriorityShipper {
         return !piece.waits;
     }
 
-    /** What another member of the pool has, that one sends. */
+    /** Queues a frame to be offered, unless it is at another pool member, which sends it itself. */
     private void toOffer(Piece piece, ChunkId id) throws StoreException.Missing {
         if (frames.find(id) >= 0 || !local.pooling().isElsewhere(id)) {
             piece.toOffer.add(number(id));

@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The incarnation of the other site's pool, for a shipper's cursor. It stays while one store is left that was ever seen in the
- * pool: a new member fetches its share itself. A pool of new stores alone is another one, and is offered everything.
+ * The incarnation of the other site's pool, which identifies a shipper's cursor. It is unchanged while any previously seen
+ * store remains in the pool, since a new member fetches its share itself. A pool of only new stores gets a new incarnation, and
+ * is offered everything.
  *
- * <p>Kept in a file: a UUID in each line, the pool's first. Without it, all is offered once more.
+ * <p>Stored in a file with one UUID per line, the pool's first. If the file is lost, everything is offered again.
  */
 public final class RemotePoolIncarnation implements Function<List<UUID>, UUID> {
     private static final Logger log = LoggerFactory.getLogger(RemotePoolIncarnation.class);
@@ -26,7 +27,7 @@ public final class RemotePoolIncarnation implements Function<List<UUID>, UUID> {
     private final Path file;
     private final List<UUID> seen = new ArrayList<>();
 
-    /** Reads what is known, from the folder of the cursors. */
+    /** Loads the known store incarnations from the cursor folder. */
     public RemotePoolIncarnation(Path folder) {
         this.file = folder.resolve("peer-pool");
         try {
@@ -53,7 +54,7 @@ public final class RemotePoolIncarnation implements Function<List<UUID>, UUID> {
                                 .collect(Collectors.joining())
                                 .getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
-                log.warn("The stores of the other site's pool were not noted: {}", e.getMessage());
+                log.warn("Could not save the store list of the other site's pool: {}", e.getMessage());
             }
         }
         return seen.getFirst();

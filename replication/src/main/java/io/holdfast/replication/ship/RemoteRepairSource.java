@@ -26,7 +26,7 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
     private static final Logger log = LoggerFactory.getLogger(RemoteRepairSource.class);
     private static final int PAGE_BATCHES = 32;
 
-    /** Reads at once for one caller. All members of the largest pool then take less than half of a store's streams. */
+    /** With this limit, all members of the largest pool together use less than half of a store's streams. */
     private static final int OF_CALLER = 2;
 
     private static final Map<PeerIdentity, Semaphore> CALLERS = new ConcurrentHashMap<>();
@@ -34,15 +34,16 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
     private final StorageClient client;
     private final int pageFrames;
 
-    /** Over a client, whose channel stays the caller's. */
+    /** The caller keeps ownership of the client's channel. */
     public RemoteRepairSource(StorageClient client, ShipOptions options) {
         this.client = client;
         this.pageFrames = PAGE_BATCHES * options.batchFrames();
     }
 
     /**
-     * Within a client's call, the session is still this storage's, and no bound of that client counts it. So the client has few,
-     * and cannot break one off: it would stay open, and the other store would pass for silent.
+     * A read on behalf of an agent uses this storage's own session, to which the agent's limits do not apply. Such reads are
+     * therefore limited here, and cannot be cancelled by the agent: the session would leak, and the other store would seem
+     * unreachable.
      */
     @Override
     public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
@@ -107,7 +108,11 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
         return page;
     }
 
-    /** Until one is damaged there, too. @return those behind it */
+    /**
+     * Reads frames until one is corrupt or missing at the source too.
+     *
+     * @return the ids after that frame
+     */
     private List<ChunkId> fetch(StorageSession session, List<ChunkId> ids, FrameRepairer.Sink sink)
             throws IOException {
         int[] read = {0};

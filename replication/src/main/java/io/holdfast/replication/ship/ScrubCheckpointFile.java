@@ -27,12 +27,12 @@ final class ScrubCheckpointFile {
     private final Path file;
 
     /**
-     * How far it is.
+     * The progress of a scrub.
      *
-     * @param at what is before it in the log has been read in this round
-     * @param began when this round began or, at the log's start, shall begin
-     * @param through when the round before ended
-     * @param wasLevel whether the store has ever had all that the cluster state proves
+     * @param position the log position up to which this round has read
+     * @param began when this round began or, at the start of the log, is due to begin
+     * @param lastCompleted when the previous round ended
+     * @param wasInSync whether the store has ever had all pieces that the cluster state confirms
      */
     record Mark(LogPosition at, Instant began, Instant through, boolean wasLevel) {
         static final Mark NONE = new Mark(LogPosition.START, Instant.EPOCH, Instant.EPOCH, false);
@@ -54,7 +54,7 @@ final class ScrubCheckpointFile {
         this.file = file;
     }
 
-    /** Of one incarnation of a store; nothing is read or written yet. */
+    /** Returns the file for one incarnation of a store, without any I/O. */
     static ScrubCheckpointFile of(Path folder, UUID incarnation) {
         return new ScrubCheckpointFile(folder.resolve("scrub-" + incarnation));
     }

@@ -7,7 +7,7 @@ import java.time.Duration;
  * until it is paid for. Pure but for its state; not thread-safe.
  */
 final class SendPacer {
-    /** Unused time that may be made up for, since a wait always takes a little longer than asked. */
+    /** How much unused time can be carried over, since a wait always takes a little longer than requested. */
     private static final double CREDIT_SECONDS = 0.1;
 
     private double owedBytes;

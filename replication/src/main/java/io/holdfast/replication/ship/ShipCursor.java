@@ -37,12 +37,12 @@ final class ShipCursor {
         this.file = file;
     }
 
-    /** The cursor of a pair; nothing is read or written yet. */
+    /** Returns the cursor for a pair of store incarnations, without any I/O. */
     static ShipCursor of(Path folder, UUID own, UUID peer) {
         return new ShipCursor(folder.resolve("ship-" + own + "-to-" + peer + ".cursor"));
     }
 
-    /** Where to go on; START when the file is missing, damaged or unreadable. */
+    /** Returns the saved position; START if the file is missing, damaged or unreadable. */
     LogPosition load() {
         String text;
         try {

@@ -11,8 +11,8 @@ final class ShipFlowMeter {
     /**
      * A shipper's counters at one time.
      *
-     * @param passedBytes of the log that have become durable at the peer since the window began, or were there already
-     * @param movedBytes sent since the shipper began
+     * @param passedBytes how far the peer's durable position has advanced in this window, including frames it already had
+     * @param movedBytes the bytes sent since the shipper started
      */
     record Sample(
             long nanos, boolean connected, long backlogBytes, long passedBytes, long movedBytes) {}
@@ -31,7 +31,6 @@ final class ShipFlowMeter {
         progressAt = nowNanos;
     }
 
-    /** The rate limit makes the shipper wait. */
     synchronized void waited(long nowNanos) {
         waitedAt = nowNanos;
         progressAt = nowNanos;
@@ -50,7 +49,7 @@ final class ShipFlowMeter {
         if (nanos < WINDOW) {
             return false;
         }
-        // Only a window with work throughout and no limit shows what the link carries.
+        // Only a window that was busy throughout and never throttled shows the link's capacity.
         if (start.connected()
                 && now.connected()
                 && now.passedBytes() < start.backlogBytes()

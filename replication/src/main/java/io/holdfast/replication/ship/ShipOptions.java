@@ -6,17 +6,16 @@ import java.time.Duration;
 /**
  * The limits and intervals of a shipper.
  *
- * @param batchFrames offered to the peer at once; at most 2048
- * @param inFlightBytes sent and not yet durable at the peer
- * @param poll how often the local log is looked at when nothing is to do
- * @param heartbeat how often an idle shipper asks the peer who it is
- * @param callTimeout of one call and of the peer's silence
- * @param backoffFirst pause after a failure; it doubles
- * @param backoffMost the longest pause
- * @param retryDamage first pause before damaged frames and unshipped pieces are tried again; it
- *     doubles up to sixty times as much while nothing gets better. Also between two looks at the expected pieces
- * @param sessionAge after which a session at the peer is ended and another one begun: the peer's
- *     collector waits for the end of every session
+ * @param batchFrames how many frames are offered to the peer at once; at most 2048
+ * @param inFlightBytes the limit on bytes that are sent but not yet durable at the peer
+ * @param pollInterval how often an idle shipper checks the local log
+ * @param heartbeat how often an idle shipper queries the peer's status
+ * @param callTimeout the timeout of one call, and of a silent stream
+ * @param initialBackoff the delay after a failure, which doubles up to {@code maxBackoff}
+ * @param retryInterval the first delay before damaged frames and unshipped pieces are retried; without progress it doubles, up
+ *     to sixty times this value. Also the interval between checks of the expected pieces
+ * @param maxSessionAge the age at which a session is replaced, because the peer's garbage collector waits for every session to
+ *     end
  */
 public record ShipOptions(
         int batchFrames,
@@ -41,7 +40,7 @@ public record ShipOptions(
                     Duration.ofSeconds(10),
                     Duration.ofMinutes(5));
 
-    /** The same with sessions of at most this age, but of a second at least. */
+    /** Returns a copy whose session age is capped at {@code age}, or at one second if that is longer. */
     public ShipOptions sessionsWithin(Duration age) {
         Duration second = Duration.ofSeconds(1);
         Duration wanted = age.compareTo(second) < 0 ? second : age;
@@ -57,12 +56,10 @@ public record ShipOptions(
                 wanted.compareTo(sessionAge) < 0 ? wanted : sessionAge);
     }
 
-    /** The bounds of a client of the peer. */
     public StorageClient.Options ofClient() {
         return new StorageClient.Options(callTimeout, callTimeout, inFlightBytes);
     }
 
-    /** Checks the batch. */
     public ShipOptions {
         if (batchFrames < 1 || batchFrames > 2048) {
             throw new IllegalArgumentException(

@@ -9,13 +9,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * What the cluster state tells a {@link FrameShipper} about pieces. Each part is queried anew, in the shipper's thread.
+ * The priorities of pieces for a {@link FrameShipper}, from the cluster state. Queried on each use, in the shipper's thread.
  *
- * @param expected the pieces that the peer should have by now and is not known to have, oldest first. It is given what it lacks of
- *     them, also where the cursor says that it has everything; and they overtake a long backlog ({@link PriorityShipper})
- * @param claims which of all pieces go ahead of a log that does not fit at the peer
- * @param skipped the PIECE frames that are not offered: the other members of a pool would not send their parts of them
- * @param revokedLately whether a client was revoked lately: then pieces go ahead of any long backlog
+ * @param expected the pieces that the peer should have by now but is not known to have, oldest first. They are sent even if the
+ *     cursor has passed them, and overtake a long backlog ({@link PriorityShipper})
+ * @param claims the priority of each piece when the backlog does not fit at the peer
+ * @param skipped the PIECE frames that are not offered, because the other pool members would not send their shares
+ * @param recentlyRevoked whether a client was revoked recently, in which case pieces overtake any long backlog
  */
 public record ShipPriorities(
         Supplier<List<ChunkId>> expected,

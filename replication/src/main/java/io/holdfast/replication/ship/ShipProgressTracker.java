@@ -10,8 +10,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Tracks a shipper's progress: the peer's position, what blocks it, and which pieces have arrived. Pure of
- * I/O; the shipper's thread writes, anybody reads.
+ * Tracks a shipper's progress: the peer's position, what blocks it, and which pieces have arrived. Does no I/O; written by the shipper's thread, read by any.
  *
  * <p>{@link #position} is how far everything has been processed and acknowledged. {@link #floor} is where a later run must restart,
  * because something before {@code position} could not be shipped. Only the floor is persisted. While this tracker lives, failed
@@ -19,13 +18,13 @@ import java.util.function.Predicate;
  * whole log after it to be offered again.
  */
 final class ShipProgressTracker {
-    /** Problems that are listed; those beyond still hold the floor. */
+    /** Further problems are not listed, but still hold back the {@link #floor}. */
     static final int MAX_LISTED = 1_000;
 
-    /** Unshipped pieces that are remembered; those beyond hold the floor. */
+    /** Further unshipped pieces are not tracked, but still hold back the {@link #floor}. */
     private static final int MAX_STUCK = 100_000;
 
-    /** Committed pieces that are remembered, so that one offered again is not counted again. */
+    /** How many committed pieces are remembered, to avoid counting one twice. */
     static final int MAX_PIECES = 100_000;
 
     private record Mark(long sequence, LogPosition position) {}
@@ -46,7 +45,7 @@ final class ShipProgressTracker {
 
     private static final LogPosition NOTHING = new LogPosition(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /** Begins at a position, for a peer of which nothing else is known. */
+    /** Resets the tracker to a position, for a new peer. */
     synchronized void begin(LogPosition from) {
         marks.clear();
         damage.clear();
@@ -56,12 +55,12 @@ final class ShipProgressTracker {
         position = from;
     }
 
-    /** Forgets what was in progress: it will be offered again. */
+    /** Forgets the frames in flight, which will be offered again. */
     synchronized void reconnect() {
         marks.clear();
     }
 
-    /** All up to {@code after} has been dealt with, once {@code sequence} is durable at the peer. */
+    /** Records that the position may advance to {@code after} once {@code sequence} is durable at the peer. */
     synchronized void mark(long sequence, LogPosition after) {
         Mark last = marks.peekLast();
         if (last != null && last.sequence() == sequence) {
@@ -70,13 +69,13 @@ final class ShipProgressTracker {
         marks.add(new Mark(sequence, after));
     }
 
-    /** The peer has made durable all up to {@code sequence}. */
+    /** Advances the position, now that all frames up to {@code sequence} are durable at the peer. */
     synchronized void durable(long sequence) {
         for (Mark mark = marks.peek();
                 mark != null && mark.sequence() <= sequence;
                 mark = marks.peek()) {
             if (mark.position().compareTo(position) > 0) {
-                position = mark.position(); // a walk that began at the floor is behind at first
+                position = mark.position(); // never backwards: a walk from the floor starts behind it
             }
             marks.remove();
         }
@@ -114,18 +113,17 @@ final class ShipProgressTracker {
         }
     }
 
-    /** The peer has this frame. */
     synchronized void held(ChunkId id) {
         damage.remove(id);
     }
 
-    /** Forgets the pieces among those not shipped that are not to be shipped any more. */
+    /** Forgets the unshipped pieces and damaged frames that no longer need shipping. */
     synchronized void forgetUnshipped(Predicate<ChunkId> gone) {
         unshipped.keySet().removeIf(gone);
         damage.keySet().removeIf(gone);
     }
 
-    /** The peer has this piece, whole. Returns true when that is news. */
+    /** Records that the peer has the complete piece. Returns false if that was already known. */
     synchronized boolean committed(ChunkId piece) {
         unshipped.remove(piece);
         damage.remove(piece);
@@ -147,7 +145,10 @@ final class ShipProgressTracker {
         return position;
     }
 
-    /** Where the next walk begins: not after the oldest damage. The {@link #stuckPieces} before it are tried one by one. */
+    /**
+     * Returns where the next walk starts: no later than the oldest damage. Earlier {@link #stuckPieces} are retried
+     * individually.
+     */
     synchronized LogPosition resume() {
         LogPosition from = least(position, unlisted);
         for (Problem problem : damage.values()) {
@@ -156,7 +157,7 @@ final class ShipProgressTracker {
         return from;
     }
 
-    /** Where a walk begins that has not got this book: not after the oldest problem. */
+    /** Returns where shipping must start after a restart: no later than the oldest problem. */
     synchronized LogPosition floor() {
         LogPosition floor = resume();
         for (Stuck stuck : unshipped.values()) {
@@ -165,7 +166,7 @@ final class ShipProgressTracker {
         return floor;
     }
 
-    /** The unshipped pieces that a walk from a position may not come to. */
+    /** Returns the unshipped pieces that a walk from the given position might not reach. */
     synchronized List<ShipStatus.Unshipped> stuckPieces(LogPosition walkFrom) {
         return unshipped.values().stream()
                 .filter(stuck -> stuck.before().compareTo(walkFrom) <= 0)

@@ -8,11 +8,10 @@ import java.util.stream.Stream;
 /**
  * A node's report to other nodes on the replication of its store.
  *
- * @param catchUp the newest time that the peer had to catch up
- * @param damage frames that cannot be shipped because their bytes are damaged, in words; the first
- *     {@value #MAX_DAMAGE} of them
+ * @param catchUp the peer's latest catch-up
+ * @param damage descriptions of the first {@value #MAX_DAMAGE} frames that cannot be shipped because they are damaged
  * @param notes notices about the store that put no backup at risk; same limit
- * @param flow empty for a node that replicates no store, or does not say
+ * @param flow empty if the node replicates no store, or does not report it
  */
 public record ShipReport(
         ShipStatus.CatchUp catchUp,
@@ -24,26 +23,23 @@ public record ShipReport(
 
     private static final int MAX_TEXT = BrokenBackups.MAX_CHARS;
 
-    /** Of a node without a store, or without a peer for it. */
+    /** The report of a node without a store, or whose store has no peer. */
     public static final ShipReport NONE = new ShipReport(ShipStatus.CatchUp.NONE, List.of());
 
-    /** Keeps the first {@value #MAX_DAMAGE} of a longer list, and the start of a longer text. */
+    /** Truncates long lists and texts. */
     public ShipReport {
         damage = brief(damage);
         notes = brief(notes);
     }
 
-    /** One without a flow. */
     public ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<String> notes) {
         this(catchUp, damage, notes, Optional.empty());
     }
 
-    /** The same with this flow. */
     public ShipReport with(Optional<ShipFlow> measured) {
         return new ShipReport(catchUp, damage, notes, measured);
     }
 
-    /** One without notes. */
     public ShipReport(ShipStatus.CatchUp catchUp, List<String> damage) {
         this(catchUp, damage, List.of());
     }
@@ -64,7 +60,7 @@ public record ShipReport(
                         .toList());
     }
 
-    /** Of two stores of one site, without their flows. */
+    /** Merges the reports of two stores of one site, dropping their flows. */
     public ShipReport plus(ShipReport other) {
         return new ShipReport(
                 catchUp.plus(other.catchUp),

@@ -10,23 +10,19 @@ import java.util.UUID;
 /**
  * The state and lag of replication to the other site's store.
  *
- * @param state what the shipper is doing
  * @param peer the peer's address, for display
- * @param own incarnation of the local store, which the positions belong to
- * @param peerIncarnation of the peer's store, once it has been reached
- * @param position up to here the peer has everything durably, but for {@code damage} and {@code
- *     unshipped}
- * @param durableEnd end of the local log
- * @param lagFrames between the two
- * @param lagBytes of them, as frames; at most this much is missing at the peer
- * @param framesMoved to the peer since this shipper began
- * @param bytesMoved of them
- * @param piecesCommitted at the peer by this shipper, or found there
- * @param catchUp the newest time that the peer had to catch up
- * @param lastContact when the peer last answered
- * @param lastError why the last attempt failed; empty when it did not
- * @param damage local frames that the peer lacks and whose bytes are not what was stored
- * @param unshipped pieces that the peer could not be given, and what they wait for
+ * @param own the incarnation of the local store, to which the positions refer
+ * @param peerIncarnation empty until the peer has been reached
+ * @param position up to here the peer has everything durably, except {@code damage} and {@code unshipped}
+ * @param durableEnd the end of the local log
+ * @param lagFrames the frames between {@code position} and {@code durableEnd}
+ * @param lagBytes their size, an upper bound of what the peer lacks
+ * @param framesMoved the frames sent since this shipper started
+ * @param piecesCommitted the pieces that this shipper committed or found at the peer
+ * @param catchUp the peer's latest catch-up
+ * @param lastError why the last attempt failed; empty if it succeeded
+ * @param damage corrupt local frames that the peer lacks
+ * @param unshipped pieces that could not be committed at the peer
  */
 public record ShipStatus(
         State state,
@@ -45,7 +41,6 @@ public record ShipStatus(
         String lastError,
         List<Damage> damage,
         List<Unshipped> unshipped) {
-    /** Copies the lists. */
     public ShipStatus {
         damage = List.copyOf(damage);
         unshipped = List.copyOf(unshipped);
@@ -53,28 +48,25 @@ public record ShipStatus(
 
     /** What a shipper is doing. */
     public enum State {
-        /** Not connected: trying, with pauses. */
+        /** Not connected; retrying with backoff. */
         CONNECTING,
-        /** The peer lacks something of what is durable here, and is getting it. */
+        /** Sending frames that the peer lacks. */
         SHIPPING,
-        /** The peer has all that is durable here, but for damage. */
+        /** The peer has all durable frames, except damaged ones. */
         CAUGHT_UP,
         /** Paused by {@link FrameShipper#pause}. */
         PAUSED,
         /** The peer has accepted a higher epoch: stopped until this site knows it too. */
         STALE_EPOCH,
-        /** Closed. */
         CLOSED
     }
 
     /**
-     * A catch-up, from the moment a peer that lacked something was reached.
+     * The progress of a catch-up, which starts when a lagging peer is reached.
      *
-     * @param done whether the peer has all of it; before, what it already has is still counted in
-     * @param framesMissing at the peer when it began
-     * @param bytesMissing of them
-     * @param framesMoved sent because of it, so far
-     * @param bytesMoved of them
+     * @param done whether it is finished; until then, the missing counts may include frames that the peer already has
+     * @param framesMissing the frames that the peer lacked at the start
+     * @param framesMoved the frames sent so far
      */
     public record CatchUp(
             boolean done,
@@ -82,10 +74,9 @@ public record ShipStatus(
             long bytesMissing,
             long framesMoved,
             long bytesMoved) {
-        /** None yet. */
         public static final CatchUp NONE = new CatchUp(true, 0, 0, 0, 0);
 
-        /** Of two peers together. */
+        /** Returns the sum of two catch-ups. */
         public CatchUp plus(CatchUp other) {
             return new CatchUp(
                     done && other.done,
@@ -99,9 +90,11 @@ public record ShipStatus(
     /** A frame that cannot be shipped. */
     public record Damage(ChunkId id, LogPosition after, String message) {}
 
-    /** A piece that cannot be committed at the peer, and (some of) the ids it lacks there; none while its proof goes on, or waits. */
+    /**
+     * A piece that cannot be committed at the peer, with some of the ids missing there; none while its commit is running or
+     * queued.
+     */
     public record Unshipped(ChunkId piece, LogPosition after, List<ChunkId> missing) {
-        /** Copies the list. */
         public Unshipped {
             missing = List.copyOf(missing);
         }

@@ -43,32 +43,31 @@ import org.slf4j.LoggerFactory;
  *       {@link Options#leastBytesPerSecond}. A small store is read more often: one of 1 GB in each quarter of an hour, one of 30 MB
  *       in each half minute. Its position survives restarts.
  * </ol>
- * What neither site has intact, or what there is no space for, is listed in {@link #report}, and tried again. Thread-safe.
+ * Frames that neither site has intact, or that do not fit, are listed in {@link #report} and retried. Thread-safe.
  */
 public final class StoreScrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StoreScrubber.class);
     private static final int BATCH = 256;
 
-    /** It reads for a seventh of the time at most: 1.1 MB/s on average, if it may read 8 MB/s. */
+    /** Limits reading to a seventh of the time: 1.1 MB/s on average at a rate of 8 MB/s. */
     private static final int RESTS = 6;
 
     private static final Duration LEAST = Duration.ofSeconds(1);
 
-    /** How many looks later it is tried again when the cluster state, the other site or its shipper is awaited. */
+    /** How many ticks to wait before a retry when the cluster state, the other site or its shipper is not ready. */
     private static final int SOON_LOOKS = 5;
 
     /** The maximum number of lost frames in a report. */
     public static final int MAX_TOLD = 1_000;
 
     /**
-     * How hard it works.
+     * The pace of scrubbing.
      *
-     * @param period from the start of one reading of the whole store to that of the next, at most
-     * @param leastBytesPerSecond read at least so fast, so that a small store is soon known to be sound
-     * @param look how often a reading goes on; between two readings it wakes a fifth as often
-     * @param retry how long after a failure, or after damage that could not be repaired, it is tried again; and how often the packs
-     *     are looked for
-     * @param sooner whether a small store is read more often than the period asks
+     * @param period the longest time between the starts of two full scans
+     * @param minBytesPerSecond the minimum read rate, so that a small store is verified quickly
+     * @param tickInterval how often a scan continues; between scans, the scrubber wakes a fifth as often
+     * @param retryInterval the delay after a failure or unrepaired damage, and between checks for missing packs
+     * @param rescanEarly whether a small store is scanned more often than the period requires
      */
     public record Options(
             Duration period,
@@ -85,21 +84,21 @@ public final class StoreScrubber implements AutoCloseable {
                         Duration.ofMinutes(1),
                         true);
 
-        /** For a store of which each reading is paid for: once in that period, however small it is. */
+        /** Returns options that scan only once per period, for a store whose reads cost money. */
         public Options onceIn(Duration other) {
             return new Options(other, leastBytesPerSecond, look, retry, false);
         }
     }
 
     /**
-     * How the store is.
+     * The health of the store.
      *
-     * @param through when the store was last read to its end; {@link Instant#EPOCH} when never
-     * @param mended frames put back since the process began
-     * @param damaged frames known to be damaged, and not yet put back
-     * @param gone pieces that should be here, and are not yet put back
-     * @param lost frames and pieces that neither site has whole, at most 1,000, with what is known of each
-     * @param noRoom of the first piece that there is no space for, a sentence that goes on from the store's name; the others go on
+     * @param lastCompleted when the last full scan ended; {@link Instant#EPOCH} if never
+     * @param repaired the frames repaired since the process started
+     * @param damaged the frames known to be damaged and not yet repaired
+     * @param missingPieces the pieces that should be here and are not yet restored
+     * @param lost up to 1,000 frames and pieces that neither site has intact, each with a description
+     * @param noSpace a message, to follow the store's name, about the first piece that did not fit; other repairs continue
      */
     public record Report(
             Instant through,
@@ -108,13 +107,13 @@ public final class StoreScrubber implements AutoCloseable {
             long gone,
             Map<ChunkId, String> lost,
             Optional<String> noRoom) {
-        /** Whether something that should be here is not, as far as is known. */
+        /** Whether any data is known to be damaged or missing. */
         public boolean isHurt() {
             return damaged > 0 || gone > 0 || !lost.isEmpty() || noRoom.isPresent();
         }
     }
 
-    /** How far a reading of the store is, in bytes. An estimate for one that began before the process did. */
+    /** The progress of a scan, in bytes. Estimated if the scan began before this process started. */
     public record Progress(long done, long total) {}
 
     private final CollectableStore store;
@@ -134,7 +133,7 @@ public final class StoreScrubber implements AutoCloseable {
     /** Held during a round. */
     private final ReentrantLock working = new ReentrantLock();
 
-    // Written in rounds alone.
+    // Written only during a round.
     private volatile ScrubCheckpointFile.Mark mark;
     private volatile long gone;
     private volatile Optional<Progress> progress = Optional.empty();
@@ -142,7 +141,7 @@ public final class StoreScrubber implements AutoCloseable {
     private volatile Optional<String> noRoom = Optional.empty();
     private volatile Optional<String> excusedNoRoom = Optional.empty();
 
-    // Of the rounds alone.
+    // Accessed only during a round.
     private final Map<ChunkId, String> putOff = new LinkedHashMap<>();
     private long knownDamage;
     private long packsChecked = System.nanoTime();
@@ -151,13 +150,14 @@ public final class StoreScrubber implements AutoCloseable {
     private Instant mendAt = Instant.EPOCH;
 
     /**
-     * Not started.
+     * Creates a scrubber without starting it.
      *
-     * @param proven PIECE frames that the cluster state says this store has durably, now; empty while the cluster state is not
-     *     known
-     * @param excused PIECE frames that are fetched like all, and for which it is no damage to have no space
-     * @param yields whether the timer is to do nothing, because somebody else calls {@link #readThrough}
-     * @param folder where it is noted how far the reading is
+     * @param confirmedPieces supplies the PIECE frames that this store has according to the cluster state; empty while that is
+     *     unknown
+     * @param optionalPieces supplies the PIECE frames that are repaired too, but for which lack of space does not count as
+     *     damage
+     * @param externallyScheduled whether the timer must stay idle, because another component calls {@link #scrub}
+     * @param folder where the scan position is saved
      */
     public StoreScrubber(
             CollectableStore store,
@@ -180,23 +180,21 @@ public final class StoreScrubber implements AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
     }
 
-    /** As {@link Report#noRoom}, of the excused pieces. */
+    /** Like {@link Report#noSpace}, for the optional pieces. */
     public Optional<String> excusedNoRoom() {
         return excusedNoRoom;
     }
 
-    /** Of the reading that is in progress. */
+    /** Returns the progress of the running scan, if any. */
     public Optional<Progress> progress() {
         return progress;
     }
 
-    /** Starts its timer; returns this. */
     public StoreScrubber start() {
         thread.start();
         return this;
     }
 
-    /** What is known now. */
     public Report report() {
         return new Report(
                 mark.through(), repairer.mended(), store.damagedFrames(), gone, lost, noRoom);
@@ -227,7 +225,11 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
-    /** Makes a round, and more until a reading that is due has ended. @return the pause after it */
+    /**
+     * Runs one round, or as many as it takes to finish a due scan.
+     *
+     * @return the delay before the next call
+     */
     public Duration readThrough() {
         working.lock();
         try {
@@ -247,7 +249,7 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
-    /** @return false when the reading has failed */
+    /** @return false if the scan failed */
     private boolean round() {
         checkPacksWhenDue();
         Instant now = clock.instant();
@@ -285,18 +287,18 @@ public final class StoreScrubber implements AutoCloseable {
         try {
             store.checkPacks();
         } catch (IOException | RuntimeException e) {
-            LOG.warn("The packs of the store are looked for later: {}", e.toString());
+            LOG.warn("The check for missing packs is postponed: {}", e.toString());
         }
     }
 
-    /** Whether a reading is in progress or due. One that ended in the future was timed by a wrong clock. */
+    /** Whether a scan is in progress or due. A scan that ended in the future was timed by a wrong clock, and is repeated. */
     private boolean isToRead(Instant now) {
         return !mark.at().equals(LogPosition.START)
                 || !now.isBefore(mark.began())
                 || now.isBefore(mark.through());
     }
 
-    /** Waits; false when it is to end. */
+    /** @return false if closed or interrupted */
     private boolean rest(Duration time) {
         long nanos = time.toNanos();
         lock.lock();
@@ -318,7 +320,7 @@ public final class StoreScrubber implements AutoCloseable {
 
     private void mendAll() throws IOException {
         if (store.failure().isPresent()) {
-            return; // it would take nothing of what is fetched
+            return; // a failed store would reject the fetched frames
         }
         Map<ChunkId, String> left = new LinkedHashMap<>();
         piecesLookedAt &= putOff.isEmpty();
@@ -350,7 +352,7 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
-    /** Puts these frames back, where no undamaged one has their id already. */
+    /** Repairs the given frames, unless the store already has an intact copy. */
     private void mend(List<ChunkStore.TailEntry> damaged, Map<ChunkId, String> left)
             throws IOException {
         List<ChunkId> frames = new ArrayList<>();
@@ -375,7 +377,7 @@ public final class StoreScrubber implements AutoCloseable {
                 lacking.size());
     }
 
-    /** Looks whether the pieces are here and, now and then, whether all below them is. */
+    /** Restores missing pieces, and once per scan checks that all frames below every piece are present. */
     private void complete(Set<ChunkId> pieces, Set<ChunkId> mayWait, Map<ChunkId, String> left)
             throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
@@ -402,7 +404,7 @@ public final class StoreScrubber implements AutoCloseable {
                 complete(piece, left);
             }
         }
-        // What else could not be put back is lost.
+        // Other pieces that could not be restored count as lost.
         gone = Sets.difference(putOff.keySet(), mayWait).size();
         piecesLookedAt = left.isEmpty();
         if (repairer.mended() > before) {
@@ -430,7 +432,7 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
-    /** Reads on from where the last round ended, until the store's end or {@link Options#look} is over. */
+    /** Continues the scan until the end of the store, or until one tick's byte budget is used. */
     private void read() throws IOException {
         if (mark.at().equals(LogPosition.START)) {
             mark = mark.begun(clock.instant());
@@ -468,7 +470,7 @@ public final class StoreScrubber implements AutoCloseable {
         file.save(mark);
     }
 
-    /** Damage that this finds is known from then on, and repaired soon. */
+    /** The store remembers any damage that the read finds, and a later round repairs it. */
     private void verify(ChunkId id) throws IOException {
         try {
             store.read(id);
@@ -479,10 +481,7 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
-    /**
-     * The next round begins a period after this one did; sooner in a store that is soon read: then it rests for
-     * {@link #RESTS} times as long as it has read.
-     */
+    /** Schedules the next scan one period after this one began or, if sooner, after {@link #IDLE_FACTOR} times its duration. */
     private void ended() throws IOException {
         progress = Optional.empty();
         Instant now = clock.instant();
@@ -497,8 +496,7 @@ public final class StoreScrubber implements AutoCloseable {
                         now,
                         mark.wasLevel());
         piecesLookedAt = false;
-        // What is read in a moment is read again after a restart, and is not worth an fsync each
-        // time.
+        // A very short scan is not worth an fsync each time; it is simply repeated after a restart.
         if (took.compareTo(LEAST) > 0 || !options.sooner() || !endSaved) {
             file.save(mark);
             endSaved = true;

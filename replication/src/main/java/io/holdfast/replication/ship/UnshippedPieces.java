@@ -33,14 +33,14 @@ final class UnshippedPieces {
     private Function<PieceHeader, FrameShipper.Claim> claims = _ -> FrameShipper.Claim.NONE;
     private LogPosition found = LogPosition.START;
 
-    /** Of one client. */
+    /** The unshipped pieces of one client. */
     private static final class Queue {
         final Deque<Integer> fresh = new ArrayDeque<>();
 
-        /** Tried before; for the rest other members are needed, or a slow proof. */
+        /** Pieces already tried, which wait for other pool members or a slow commit. */
         final Deque<Integer> again = new ArrayDeque<>();
 
-        /** So many of these are tried before the next look. */
+        /** How many of {@code retries} may still be tried before the next refresh. */
         int due;
 
         PriorityShipper.@Nullable Piece piece;
@@ -55,7 +55,7 @@ final class UnshippedPieces {
         this.frames = frames;
     }
 
-    /** Finds those after a position that it has not found yet, and lets all that wait be tried again. */
+    /** Queues newly found pieces after a position, and makes all waiting pieces eligible again. */
     void look(
             LogPosition from,
             Function<PieceHeader, FrameShipper.Claim> now,
@@ -89,7 +89,7 @@ final class UnshippedPieces {
         }
     }
 
-    /** Of each client with this claim, the piece that can be sent now. */
+    /** Returns the sendable piece of each client with the given priority. */
     List<PriorityShipper.Piece> ready(FrameShipper.Claim claim) throws IOException {
         List<PriorityShipper.Piece> ready = new ArrayList<>();
         for (Map.Entry<UUID, Queue> client : clients.entrySet()) {
@@ -102,7 +102,7 @@ final class UnshippedPieces {
         return ready;
     }
 
-    /** Whether one can be sent now that has not been tried before. */
+    /** Whether an untried piece can be sent now. */
     boolean hasFresh() throws IOException {
         for (Map.Entry<UUID, Queue> client : clients.entrySet()) {
             PriorityShipper.Piece piece = current(client.getKey(), client.getValue());
@@ -113,7 +113,7 @@ final class UnshippedPieces {
         return false;
     }
 
-    /** Only a piece that waits for room holds up its client's later ones. */
+    /** Returns the client's current piece, advancing its queue if possible. Only a piece that waits for space blocks later ones. */
     private PriorityShipper.@Nullable Piece current(UUID client, Queue queue) throws IOException {
         PriorityShipper.Piece last = queue.piece;
         if (last != null) {
@@ -151,7 +151,7 @@ final class UnshippedPieces {
         try {
             return Optional.of(PieceHeader.parse(local.read(piece)));
         } catch (StoreException e) {
-            return Optional.empty(); // swept; or damaged, which the log's order names
+            return Optional.empty(); // swept, or damaged, which log-order shipping reports
         }
     }
 }

@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node's report on the machine that it runs on. It contains only facts; the receiving node evaluates them.
+ * A node's report on its machine. It contains only facts; the receiving node evaluates them. Lists are cut to {@value
+ * #MAX_ITEMS} items.
  *
- * @param clockMicros its clock when it answered, epoch microseconds; 0 when it does not say
- * @param disks below its folders, each once; the first {@value #MOST}
- * @param certificates the ones that it knows to end soon; the first {@value #MOST}
- * @param mute the alerts that it cannot send; the first {@value #MOST}
+ * @param clockMicros the node's time when it answered, epoch microseconds; 0 if not reported
+ * @param disks the distinct disks that hold its folders
+ * @param certificates the certificates that it knows to expire soon
+ * @param unsentAlerts the alerts that it cannot send
  * @param bucket where its store keeps its packs, if not on its disk
- * @param intake what its store takes of clients, if it has one
- * @param floods at its ports, now or a short while ago; the first {@value #MOST}
- * @param alarms that it has raised since it was started; the newest {@value #MOST}
+ * @param intake the client uploads to its store, if it has one
+ * @param floods current or recent floods at its ports
+ * @param alarms the newest alarms raised since it started
  */
 public record HostHealthReport(
         long clockMicros,
@@ -27,15 +28,14 @@ public record HostHealthReport(
         Optional<Intake> intake,
         List<Flood> floods,
         List<Alarm> alarms) {
-    /** The maximum number of disks, and of certificates, in a report. */
+    /** The maximum length of each list in a report. */
     public static final int MOST = 20;
 
     private static final int MAX_TEXT = 500;
 
-    /** Of a node that says nothing of this. */
+    /** The report of a node that provides no health data. */
     public static final HostHealthReport NONE = new HostHealthReport(0, List.of(), List.of());
 
-    /** Keeps the first {@value #MOST} of longer lists. */
     public HostHealthReport {
         disks = disks.stream().limit(MOST).toList();
         certificates = certificates.stream().limit(MOST).toList();
@@ -54,7 +54,7 @@ public record HostHealthReport(
         mute = mute.stream().limit(MOST).toList();
     }
 
-    /** Of a node that can send all alerts, and has no store. */
+    /** Creates the report of a node that has no store and no unsent alerts. */
     public HostHealthReport(
             long clockMicros, List<Disk> disks, List<ExpiringCertificate> certificates) {
         this(
@@ -69,14 +69,13 @@ public record HostHealthReport(
     }
 
     /**
-     * What a store takes of clients.
+     * The client uploads to a store.
      *
-     * @param folder of that one of the {@link Disk}s which it is on
-     * @param refuses whether it has refused a client for want of room, and has got none since
-     * @param senders those that have sent most; the first {@value #MOST}
+     * @param folder identifies the {@link Disk} that holds the store
+     * @param refuses whether the store has refused a client for lack of space, and has gained none since
+     * @param senders the {@value #MAX_ITEMS} clients that have sent the most
      */
     public record Intake(String folder, boolean refuses, List<Sender> senders) {
-        /** Keeps the start of longer texts and lists. */
         public Intake {
             folder = cut(folder);
             senders =
@@ -91,13 +90,12 @@ public record HostHealthReport(
      * The bucket of a store.
      *
      * @param location as in {@code s3://bucket/prefix}
-     * @param trouble why the store cannot bring it up to date; empty while it can
-     * @param sinceMicros since when it cannot; while it can, since when its oldest full pack waits, or 0
-     * @param waitingBytes that are on the store's disk alone
+     * @param trouble why the store cannot update the bucket; empty if it can
+     * @param sinceMicros when the trouble began; without trouble, since when the oldest full pack has waited, or 0
+     * @param waitingBytes the bytes that are only on the store's disk
      */
     public record BucketState(
             String location, String trouble, long sinceMicros, long waitingBytes) {
-        /** Keeps the start of longer texts. */
         public BucketState {
             location = cut(location);
             trouble = cut(trouble);
@@ -106,7 +104,6 @@ public record HostHealthReport(
 
     /** An alert, by its name, that the node cannot send, and why. */
     public record UnsentAlert(String alert, String why) {
-        /** Keeps the start of longer texts. */
         public UnsentAlert {
             alert = cut(alert);
             why = cut(why);
@@ -114,32 +111,28 @@ public record HostHealthReport(
     }
 
     /**
-     * One disk.
+     * The usage of one disk.
      *
-     * @param folder of the node, on that disk
-     * @param freeBytes that the node may still write
-     * @param totalBytes of the disk
-     * @param fullMicros when it is full if it goes on as in the last days, epoch microseconds; 0 when that cannot be
-     *     told, or never
+     * @param folder one of the node's folders on the disk
+     * @param freeBytes the space available to the node
+     * @param fullMicros when the disk will be full at its recent growth rate, epoch microseconds; 0 for unknown or never
      */
     public record Disk(String folder, long freeBytes, long totalBytes, long fullMicros) {
-        /** Keeps the start of a longer text. */
         public Disk {
             folder = cut(folder);
         }
     }
 
     /**
-     * A certificate that ends soon, or that could not be renewed.
+     * A certificate that expires soon, or that could not be renewed.
      *
-     * @param identity whose: {@code node/l1}, {@code agent/ID}
-     * @param name what people call it
-     * @param untilMicros when it ends, epoch microseconds
-     * @param problem why it was not renewed by itself; empty where that is up to a person
+     * @param identity its subject, such as {@code node/l1} or {@code agent/ID}
+     * @param name the display name
+     * @param untilMicros when it expires, epoch microseconds
+     * @param problem why automatic renewal failed; empty if it must be renewed manually
      */
     public record ExpiringCertificate(
             String identity, String name, long untilMicros, String problem) {
-        /** Keeps the start of longer texts. */
         public ExpiringCertificate {
             identity = cut(identity);
             name = cut(name);

@@ -6,11 +6,10 @@ import java.util.UUID;
 /**
  * The result of merging the jobs that a returned site has offered.
  *
- * @param merged new here, now RECOVERED_FROM_DIVERGENCE
- * @param known here already
+ * @param merged the jobs that were new here, and are now RECOVERED_FROM_DIVERGENCE
+ * @param known the jobs that were already here
  */
 public record JobMergeResult(List<UUID> merged, List<UUID> known) {
-    /** Copies the lists. */
     public JobMergeResult {
         merged = List.copyOf(merged);
         known = List.copyOf(known);

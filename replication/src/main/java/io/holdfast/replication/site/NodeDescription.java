@@ -7,27 +7,22 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A node's description of itself.
+ * A node's description of itself. Times are in epoch microseconds.
  *
- * @param node its id
- * @param incarnation of its Raft storage
- * @param site the node's site
- * @param state of its site: STANDBY, ACTIVE, ...
- * @param epoch of its applied state; empty before the first
- * @param promise the highest epoch it has promised; empty when it knows none
- * @param admitted false when its promise is unreadable or its storage is new
- * @param lineage the one it works with; empty when none is open
- * @param appliedIndex of that lineage; -1 for nothing
- * @param lastTerm of the last entry in its log; 0 for none
- * @param lastIndex of the last entry in its log; -1 for none
- * @param lastContactMicros when it last heard of the other site, epoch microseconds; 0 for never
- * @param leader whether it leads that lineage
- * @param replMode the replication mode in its state, for example SYNC
- * @param replSinceMicros since when, epoch microseconds
- * @param version of the program
- * @param shipping of its store
- * @param machine that it runs on
- * @param mbrRevision on its disk, and in its site state machine; 0 when it does not say
+ * @param incarnation the incarnation of its Raft storage
+ * @param state the state of its site, such as STANDBY or ACTIVE
+ * @param epoch the epoch of its applied state; empty before the first
+ * @param promise the highest epoch it has promised; empty if it knows none
+ * @param admitted false if its promise is unreadable or its storage is new
+ * @param lineage its current lineage; empty if none is open
+ * @param appliedIndex the last applied index of that lineage; -1 for none
+ * @param lastTerm the term of the last entry in its log; 0 for none
+ * @param lastIndex the index of that entry; -1 for none
+ * @param lastContactMicros when it last heard from the other site; 0 for never
+ * @param replMode the replication mode in its state, such as SYNC
+ * @param replSinceMicros when that mode began
+ * @param version its Holdfast release
+ * @param mbrRevision the MBR revision on its disk and in its site state machine; 0 if not reported
  */
 public record NodeDescription(
         String node,

@@ -39,11 +39,9 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
     private volatile @Nullable SiteAckWaiter watch;
 
     /**
-     * A handler.
-     *
-     * @param guard the node's durable promise
-     * @param sender whose gate is closed by a promise
-     * @param status asked for each description
+     * @param epochGuard holds the node's durable promise
+     * @param ackSender stops acknowledging lower epochs after each promise
+     * @param status queried for each description
      */
     public RaftSiteRpcHandler(
             RaftHost host,
@@ -58,7 +56,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
         this.status = status;
     }
 
-    /** Where acknowledgements go from now on: set while this node leads, cleared when it does not. */
+    /** Sets the receiver of acknowledgements: present while this node leads, otherwise empty. */
     public void watch(Optional<SiteAckWaiter> newWatch) {
         watch = newWatch.orElse(null);
     }
@@ -117,7 +115,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
         return guard.max();
     }
 
-    /** Durable first, then the gate; both before anybody is told. */
+    /** Persists the promise, then stops acknowledgements of lower epochs. Both must precede the reply. */
     private void raise(Epoch epoch) throws IOException, StaleEpochException {
         guard.promise(epoch);
         sender.gate(epoch);
@@ -189,7 +187,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
     @Override
     public boolean askWitness(String candidate, Set<String> lost, long term, long question)
             throws IOException {
-        throw new IllegalArgumentException("Node " + nodeId + " is no witness.");
+        throw new IllegalArgumentException("Node " + nodeId + " is not a witness.");
     }
 
     private UUID lineage() throws SubmitException.Unavailable {
@@ -197,7 +195,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
                 .lineage()
                 .orElseThrow(() ->
                         new SubmitException.Unavailable(
-                                "Node " + nodeId + " works with no lineage.", null));
+                                "Node " + nodeId + " has no open lineage.", null));
     }
 
     @Override

@@ -61,10 +61,9 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
      * Starts sending.
      *
      * @param promise this member's durable promise
-     * @param leaderChannel to the site port of a lineage's leader; empty when nobody is known to lead
-     *     it, or when this node need not acknowledge (it leads). Asked
-     *     before each sending: must be quick
-     * @param answers told what leaders answer; must be quick
+     * @param leaderChannel returns the channel to the site port of a lineage's leader; empty if no leader is known, or this
+     *     node leads. Called before each send, so it must be fast
+     * @param replyListener receives the leaders' replies; must be fast
      */
     public SiteAckSender(
             String nodeId,
@@ -95,7 +94,7 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         }
     }
 
-    /** Sends again at once: somebody else leads. */
+    /** Resends at once to the new leader. */
     @Override
     public void leaderChanged(UUID lineage, Optional<String> node, long term) {
         lock.lock();
@@ -198,15 +197,15 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         }
     }
 
-    /** A stream's life as its own callbacks see it. Under the lock. */
+    /** The state that a stream shares with its callbacks. Guarded by {@code lock}. */
     private static final class StreamState {
         SiteRpcClient.@Nullable AckStream opened;
         boolean ended;
     }
 
     private SiteRpcClient.AckStream open(Channel channel, Progress progress) {
-        // The stream's end is told on another thread, perhaps after a newer stream was opened, or
-        // before this one is noted: a connection that is refused ends it at once.
+        // The stream's end is reported on another thread, possibly after a newer stream was opened,
+        // or before this one is recorded: a refused connection ends it at once.
         StreamState life = new StreamState();
         SiteRpcClient.AckStream stream =
                 new SiteRpcClient(channel, REPEAT).acks(answers, e -> broken(progress, life, e));
@@ -245,7 +244,6 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         }
     }
 
-    /** Stops sending. */
     @Override
     public void close() {
         lock.lock();

@@ -17,23 +17,22 @@ import java.util.concurrent.CompletableFuture;
 public final class SiteAckWaiter implements AutoCloseable {
     private final SiteAckTracker book;
 
-    /** Who waits, by index and ticket. */
+    /** The pending futures, by log index and waiter id. */
     private final NavigableMap<Long, Map<Long, CompletableFuture<Long>>> waiting = new TreeMap<>();
 
     private long tickets;
     private boolean closed;
 
-    /** Watches a tracker; all acknowledgements must come through {@link #enter}. */
+    /** All acknowledgements for the tracker must go through {@link #recordAck}. */
     public SiteAckWaiter(SiteAckTracker book) {
         this.book = book;
     }
 
-    /** The tracker. */
     public SiteAckTracker book() {
         return book;
     }
 
-    /** Enters an acknowledgement and wakes whom it concerns. See {@link SiteAckTracker#enter}. */
+    /** Records an acknowledgement, and completes the futures that it satisfies. See {@link SiteAckTracker#recordAck}. */
     public boolean enter(SiteAck ack, long leaderLastIndex) {
         List<CompletableFuture<Long>> ready = new ArrayList<>();
         boolean counts;
@@ -50,8 +49,7 @@ public final class SiteAckWaiter implements AutoCloseable {
     }
 
     /**
-     * Completes with the protected index once it has reached {@code index}; is cancelled when the
-     * watch closes. Bound it with {@code orTimeout}; a completed future is forgotten.
+     * Completes with the protected index once it has reached {@code index}; is cancelled when this waiter closes. Bound it with {@code orTimeout}; a completed future is forgotten.
      */
     public CompletableFuture<Long> whenProtected(long index) {
         CompletableFuture<Long> future = new CompletableFuture<>();
@@ -80,12 +78,12 @@ public final class SiteAckWaiter implements AutoCloseable {
         }
     }
 
-    /** Everything up to here is at the other site; -1 for nothing. */
+    /** Returns the highest index up to which the other site has all entries; -1 for none. */
     public long protectedIndex() {
         return book.protectedIndex();
     }
 
-    /** Cancels all who wait. */
+    /** Cancels all pending futures. */
     @Override
     public void close() {
         List<CompletableFuture<Long>> all = new ArrayList<>();

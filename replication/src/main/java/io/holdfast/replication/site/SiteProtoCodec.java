@@ -38,7 +38,7 @@ import java.util.function.Consumer;
 
 /** Converts values to and from {@code site.proto}. */
 final class SiteProtoCodec {
-    /** Pieces of a state as they are sent. */
+    /** The size of the parts in which a state is streamed. */
     static final int PART_BYTES = 1 << 20;
 
     private SiteProtoCodec() {}

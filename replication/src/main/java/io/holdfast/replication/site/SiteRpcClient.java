@@ -79,14 +79,14 @@ public final class SiteRpcClient {
     }
 
     /**
-     * What a promise brought.
+     * The reply to a promise request.
      *
-     * @param promise the member's promise now
-     * @param incarnation of its Raft storage
+     * @param promise the member's current promise
+     * @param incarnation the incarnation of its Raft storage
      */
     public record Promised(Epoch promise, UUID incarnation) {}
 
-    /** Raises the other's promise, durably. Idempotent. */
+    /** Durably raises the peer's promise. Idempotent. */
     public Promised promise(Epoch epoch, String reason) throws RemoteException {
         return call(() -> {
             var reply =
@@ -101,12 +101,12 @@ public final class SiteRpcClient {
         });
     }
 
-    /** All the other holds of a lineage; {@code epoch} is what it has promised. */
+    /** Reads the peer's state and log tail of a lineage. The peer first promises {@code epoch}. */
     public LogTail readTail(UUID lineage, Epoch epoch) throws RemoteException {
         return tail(ReadTailRequest.newBuilder().setLineage(WireCodec.bytes(lineage)), epoch);
     }
 
-    /** All the other holds of the newest lineage that it has whole. */
+    /** Like {@link #readTail}, for the newest lineage of which the peer has a complete copy. */
     public LogTail readNewestTail(Epoch epoch) throws RemoteException {
         return tail(ReadTailRequest.newBuilder(), epoch);
     }
@@ -117,7 +117,7 @@ public final class SiteRpcClient {
                         stub(10).readTail(request.setEpoch(epoch.encoded()).build())));
     }
 
-    /** Lets the other open a lineage, see {@link SiteRpcHandler#openLineage}. */
+    /** Asks the peer to open a lineage; see {@link SiteRpcHandler#openLineage}. */
     public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws RemoteException {
         return call(() ->
                 stub(1).openLineage(
@@ -129,7 +129,11 @@ public final class SiteRpcClient {
                         .getAppliedIndex());
     }
 
-    /** Lets the other close and archive a lineage. @return where it lies there; may be empty */
+    /**
+     * Asks the peer to close and archive a lineage.
+     *
+     * @return the archive path at the peer; empty if it had no such lineage
+     */
     public String closeLineage(UUID lineage, Epoch epoch, String reason) throws RemoteException {
         return call(() ->
                 stub(1).closeLineage(
@@ -141,7 +145,7 @@ public final class SiteRpcClient {
                         .getArchive());
     }
 
-    /** Offers completed jobs of a lineage that was left behind. Idempotent. */
+    /** Offers the completed jobs of a superseded lineage for merging. Idempotent. */
     public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws RemoteException {
         return call(() -> {
@@ -160,9 +164,9 @@ public final class SiteRpcClient {
     }
 
     /**
-     * Hands over a report of a lineage that was left behind, in parts. Idempotent.
+     * Sends the divergence report of a superseded lineage, in parts. Idempotent.
      *
-     * @param member the node that hands it over
+     * @param member the sending node
      */
     public void handOver(Epoch epoch, String member, DivergenceReport report)
             throws RemoteException {
@@ -213,7 +217,6 @@ public final class SiteRpcClient {
 
     /** An open stream of acknowledgements. Not thread-safe. */
     public interface AckStream extends AutoCloseable {
-        /** Sends one. */
         void send(SiteAck ack);
 
         @Override
@@ -223,8 +226,8 @@ public final class SiteRpcClient {
     /**
      * Opens a stream of acknowledgements.
      *
-     * @param answers told what the leader answers
-     * @param ended told once, when the stream is broken or ended by the leader
+     * @param onReply receives the leader's replies
+     * @param onEnd called once, when the stream breaks or the leader ends it
      */
     public AckStream acks(Consumer<SiteRpcHandler.AckAnswer> answers, Consumer<Throwable> ended) {
         StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> out =

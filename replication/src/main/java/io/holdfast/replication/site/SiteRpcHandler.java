@@ -22,14 +22,14 @@ import java.util.UUID;
  */
 public interface SiteRpcHandler {
     /**
-     * What the leader answers to an acknowledgement.
+     * The leader's reply to an acknowledgement.
      *
      * @param protectedIndex as in {@link SiteAckTracker#protectedIndex}
-     * @param admitted whether the member counts
+     * @param admitted whether the member's acknowledgements count
      */
     record AckAnswer(long protectedIndex, boolean admitted) {}
 
-    /** A member has applied something. Must not block. */
+    /** Handles a member's acknowledgement of its applied index. Must not block. */
     AckAnswer ack(SiteAck ack);
 
     /**
@@ -40,32 +40,32 @@ public interface SiteRpcHandler {
     NodeDescription describe(Optional<Epoch> callerEpoch) throws IOException;
 
     /**
-     * Raises the promise: durable, and the gate for acknowledgements of lower epochs closed, when
-     * this returns.
+     * Durably raises the promise, and stops acknowledging lower epochs, before returning.
      *
-     * @return the promise now
+     * @return the current promise
      */
     Epoch promise(Epoch epoch, String reason) throws IOException, StaleEpochException;
 
-    /** All this member holds of a lineage. {@code epoch} must have been promised. */
+    /** Returns this member's state and log tail of a lineage. {@code epoch} must have been promised. */
     LogTail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException;
 
-    /**
-     * All this member holds of the newest lineage that it has whole ({@link
-     * io.holdfast.modeswitch.LogTailRank}). {@code epoch} must have been promised.
-     */
+    /** Like {@link #readTail}, for the newest lineage that is complete here ({@link io.holdfast.modeswitch.LogTailRank}). */
     LogTail readNewestTail(Epoch epoch) throws IOException, StaleEpochException;
 
     /**
      * Opens a lineage.
      *
-     * @param join whether it runs already
-     * @return index applied here; -1 for nothing
+     * @param join whether the lineage is already running elsewhere
+     * @return the locally applied index; -1 for none
      */
     long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
             throws IOException, StaleEpochException;
 
-    /** Closes and archives a lineage. @return where it lies; empty when it was not there */
+    /**
+     * Closes and archives a lineage.
+     *
+     * @return the archive path; empty if the lineage was not here
+     */
     Optional<Path> closeLineage(UUID lineage, Epoch epoch, String reason)
             throws IOException, StaleEpochException;
 
@@ -74,16 +74,16 @@ public interface SiteRpcHandler {
             throws IOException, StaleEpochException;
 
     /**
-     * Whether this witness has lost these members, too.
+     * Whether this witness has also lost contact with the given members.
      *
-     * @param candidate who asks, and leads in {@code term}
-     * @param question number of the question
+     * @param candidate the asking node, which leads in {@code term}
+     * @param question the sequence number of the request
      */
     boolean askWitness(String candidate, Set<String> lost, long term, long question)
             throws IOException;
 
     /**
-     * Records a part of what a returned site hands over: a {@link
+     * Records a part of a returned site's divergence report: a {@link
      * io.holdfast.replication.state.StateCommand.ReportBegin}, a chunk, or the end. Served by the leader.
      */
     void handOver(Epoch epoch, CommandEntry part) throws IOException, StaleEpochException;

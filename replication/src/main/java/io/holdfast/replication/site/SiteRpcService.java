@@ -49,9 +49,8 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     private final SecurityAlarmSink alarms;
 
     /**
-     * Serves a handler of the node whose Raft storage has this incarnation.
-     *
-     * @param alarms notified of epochs that nobody can have, and of nodes that speak in another's name
+     * @param incarnation the incarnation of this node's Raft storage
+     * @param alarms notified of impossible epochs, and of nodes that impersonate another
      */
     public SiteRpcService(SiteRpcHandler handler, UUID incarnation, SecurityAlarmSink alarms) {
         this.handler = handler;
@@ -59,7 +58,7 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
         this.alarms = alarms;
     }
 
-    /** @throws IllegalArgumentException when a node gives another's name for its own */
+    /** @throws IllegalArgumentException if the claimed node id differs from that in the peer's certificate */
     private void requireSelf(PeerIdentity peer, String named) {
         if (!peer.id().equals(named)) {
             String message = "Refused " + peer + ": it speaks in the name of node " + named;

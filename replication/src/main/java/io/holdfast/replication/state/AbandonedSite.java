@@ -3,12 +3,10 @@ package io.holdfast.replication.state;
 import io.holdfast.standard.Site;
 
 /**
- * A site that an operator has declared lost: nothing waits for it any more. It ends when the site is
- * heard again.
+ * A site that an operator has declared lost, so that nothing waits for it any more. Cleared when the site is heard from again.
  *
- * @param site which
- * @param timeMicros leader's time, epoch microseconds
+ * @param timeMicros the leader's time, epoch microseconds
  * @param who the operator
- * @param reason in the operator's words
+ * @param reason the reason that the operator gave
  */
 public record AbandonedSite(Site site, long timeMicros, String who, String reason) {}

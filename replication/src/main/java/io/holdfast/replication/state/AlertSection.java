@@ -8,7 +8,7 @@ import java.util.UUID;
 
 /** The state of sent alerts, so that a new leader at either site does not repeat them. */
 final class AlertSection extends ClusterStateSection {
-    /** By the id of the alert's resource, with which a book comes and goes. */
+    /** Keyed by the id of the alert resource; an entry is created and removed with that resource. */
     PersistentMap<UUID, SentAlerts> books = PersistentMap.empty();
 
     AlertSection(StateSections all) {
@@ -54,7 +54,7 @@ final class AlertSection extends ClusterStateSection {
         books = books.without(resource);
     }
 
-    /** Of an alert that was removed meanwhile nothing is kept. */
+    /** Does nothing if the alert was removed in the meantime. */
     CommandReply told(StateCommand.AlertTold c, long now) {
         books.get(c.alert()).ifPresent(book -> books = books.with(c.alert(), book.after(c, now)));
         return new CommandReply.Done(0);

@@ -15,7 +15,7 @@ import java.util.UUID;
 
 /** The audit log, and the replies to the newest operations, kept for retries. */
 final class AuditAndReplySection extends ClusterStateSection {
-    /** By number, which goes on where old ones are dropped. */
+    /** Keyed by sequence number, which keeps counting when old records are dropped. */
     PersistentMap<Long, AuditRecord> audit = PersistentMap.empty();
 
     long auditDropped;
@@ -23,7 +23,7 @@ final class AuditAndReplySection extends ClusterStateSection {
     PersistentMap<UUID, CachedReply> operations = PersistentMap.empty();
     PersistentMap<Ordered, UUID> operationOrder = PersistentMap.empty();
 
-    /** A reply that is kept for a repetition. */
+    /** A reply that is cached for retries. */
     record CachedReply(long index, CommandReply reply) {}
 
     /** Order of operations: by index, and by id where a seed gave many the same index. */
@@ -39,7 +39,7 @@ final class AuditAndReplySection extends ClusterStateSection {
         super(all);
     }
 
-    /** All but the operations, of which there are many. */
+    /** Writes everything except the operations, which are numerous and written separately. */
     @Override
     void write(State.Builder b) {
         chain.write(b);
@@ -71,7 +71,7 @@ final class AuditAndReplySection extends ClusterStateSection {
         return new Done(0);
     }
 
-    /** A note of what no request of a person stands for: it enters the chain, too, once that has begun. */
+    /** Records an event that no user requested. It is also appended to the audit chain, once that has begun. */
     void event(String action, AuditRecord record) {
         add(record);
         if (chain.size() > 0) {
@@ -79,7 +79,7 @@ final class AuditAndReplySection extends ClusterStateSection {
         }
     }
 
-    /** Who asked for a restore is in the chain with its job; this adds how it ended. Its message may name files. */
+    /** Appends a restore's outcome to the chain, which already has its request. Omits the job's message, which may name files. */
     void restoreEnded(JobRecord job, long now) {
         if (chain.size() > 0) {
             boolean dry =

@@ -21,7 +21,6 @@ import java.util.stream.StreamSupport;
  * authenticates the nodes' archive files. Immutable; grows by one hash for {@link AuditEntry#PART} entries.
  */
 public final class AuditChain {
-    /** Before the first entry. */
     public static final AuditChain EMPTY =
             new AuditChain(0, PersistentMap.empty(), PersistentMap.empty(), PersistentMap.empty());
 
@@ -47,7 +46,7 @@ public final class AuditChain {
         this.sources = sources;
     }
 
-    /** How many entries there have ever been: the number of the newest. */
+    /** Returns the total number of entries ever appended, which is also the newest entry's number. */
     public long size() {
         return size;
     }
@@ -62,12 +61,12 @@ public final class AuditChain {
         return AuditEntry.partOf(size);
     }
 
-    /** The hash that a part ends with, so far. */
+    /** Returns the hash of a part's last entry so far. */
     public String seal(long part) {
         return part < 0 ? AuditEntry.START : seals.get(part).orElseGet(this::head);
     }
 
-    /** The lines of one of the two newest parts; of another, none. */
+    /** Returns the lines of a part; empty unless it is one of the two newest. */
     public List<String> lines(long part) {
         return LongStream.rangeClosed(1, AuditEntry.PART)
                 .boxed()
@@ -75,7 +74,7 @@ public final class AuditChain {
                 .toList();
     }
 
-    /** Why these lines are not all of this part, and nothing else; empty when they are. */
+    /** Checks that the lines are exactly the given part. Returns a description of the first mismatch, if any. */
     public Optional<String> flaw(long part, List<String> found) {
         long number = part * AuditEntry.PART;
         long last = Math.min(size, number + AuditEntry.PART);
@@ -100,13 +99,13 @@ public final class AuditChain {
                                 + " are not those that the record proves");
     }
 
-    /** Whether an event has entered: from its own node, or, if {@code carried}, in any way. */
+    /** Whether an event was appended by its own node or, if {@code carried}, by any node. */
     public boolean has(NotedDeed noted, boolean carried) {
         return serials(noted.source()).has(noted.serial())
                 || (carried && serials(CARRIED + noted.source()).has(noted.serial()));
     }
 
-    /** By node, how many of its events have not entered though later ones have. */
+    /** Returns, by node, how many of its events are missing although later ones were appended. */
     public SortedMap<String, Long> lacking() {
         SortedMap<String, Long> lacking = new TreeMap<>();
         for (var source : sources) {
@@ -125,7 +124,7 @@ public final class AuditChain {
         return sources.get(source).orElse(AuditSerialRanges.NONE);
     }
 
-    /** With what the cluster state says of itself. */
+    /** Returns the chain with an event appended that the cluster state itself generated. */
     AuditChain with(Deed deed, long timeMicros, long now, Epoch epoch) {
         return with(
                 new NotedDeed(
@@ -184,7 +183,7 @@ public final class AuditChain {
 
     void write(State.Builder state) {
         if (size == 0) {
-            return; // the same bytes as those of a program that knows no chain
+            return; // keeps the bytes equal to those of releases without an audit chain
         }
         var b = state.getAuditChainBuilder().setSize(size);
         lines.values().forEach(b::addLines);

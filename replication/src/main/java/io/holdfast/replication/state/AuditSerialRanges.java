@@ -5,13 +5,13 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The ranges of one source's serial numbers that have entered the audit log. Normally there is one range.
+ * The ranges of one source's serial numbers that are in the audit log. Normally there is one range.
  *
- * @param ranges first and last of each, both included; they do not touch
- * @param newest number of the entry that came from this source last
+ * @param ranges maps the first serial of each range to its last, inclusive; ranges are never adjacent
+ * @param newest the number of the latest audit entry from this source
  */
 record AuditSerialRanges(NavigableMap<Long, Long> ranges, long newest) {
-    /** Beyond so many ranges the lowest is forgotten. */
+    /** Above this count, the lowest range is dropped. */
     private static final int MOST = 50;
 
     static final AuditSerialRanges NONE = new AuditSerialRanges(Collections.emptyNavigableMap(), 0);
@@ -25,7 +25,7 @@ record AuditSerialRanges(NavigableMap<Long, Long> ranges, long newest) {
         return ranges.isEmpty() ? 0 : ranges.lastEntry().getValue();
     }
 
-    /** With a serial that it has not. */
+    /** Returns a copy with a serial added, which must not be present yet. */
     AuditSerialRanges with(long serial, long number) {
         TreeMap<Long, Long> next = new TreeMap<>(ranges);
         var below = next.floorEntry(serial);
@@ -39,7 +39,7 @@ record AuditSerialRanges(NavigableMap<Long, Long> ranges, long newest) {
         return new AuditSerialRanges(next, number);
     }
 
-    /** How many serials below the highest are neither here nor there. */
+    /** Counts the serials below the highest that are in neither this set nor {@code other}. */
     long lacking(AuditSerialRanges other) {
         TreeMap<Long, Long> both = new TreeMap<>(ranges);
         other.ranges.forEach((first, last) -> both.merge(first, last, Math::max));

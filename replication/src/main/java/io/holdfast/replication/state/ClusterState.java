@@ -50,16 +50,15 @@ public final class ClusterState {
     /** How many audit records are kept. */
     public static final int MAX_AUDIT = 2_000;
 
-    /** How many jobs are kept; beyond, the oldest settled ones go (their pieces stay catalogued). */
+    /** How many jobs are kept. Beyond that, the oldest settled ones are dropped; their pieces stay in the catalog. */
     public static final int MAX_JOBS = 20_000;
 
     /** How many expired pieces may wait until they are gone from both sites. */
     public static final int MAX_EXPIRIES = 200_000;
 
-    /** How many of them may have expired at one site, and be kept by the other. */
+    /** How many pieces may be expired at one site while the other keeps them. */
     public static final int MAX_KEPT_ELSEWHERE = 100_000;
 
-    /** How many legal holds there may be. */
     public static final int MAX_HOLDS = 10_000;
 
     /** The maximum number of pending expiries and hold releases. */
@@ -73,7 +72,7 @@ public final class ClusterState {
 
     private static final ClusterState EMPTY = new ClusterState(new StateSections());
 
-    /** Lists ask for each row, and the answer lies behind all pieces that have waited for a lost site. */
+    /** Cached because listings need it for each row, and computing it scans past all pieces that wait for a lost site. */
     private static final DerivedValueCache.Key<Optional<JobRecord>> KEPT_FROM =
             new DerivedValueCache.Key<>();
 
@@ -95,14 +94,14 @@ public final class ClusterState {
         return derived;
     }
 
-    // ------------------------------------------------------------------ what it holds
+    // Queries
 
     /** The newest epoch; {@link #NO_EPOCH} before the first. */
     public Epoch epoch() {
         return s.site.epoch;
     }
 
-    /** Whether it has an epoch, hence anything to show: false while a seed is on its way. */
+    /** Whether the state has an epoch, and hence any content. False until a new lineage's seed has arrived. */
     public boolean isSeeded() {
         return s.site.epoch.n() > 0;
     }
@@ -112,22 +111,20 @@ public final class ClusterState {
         return Optional.ofNullable(s.site.mbr);
     }
 
-    /** A resource by id. */
     public Optional<VersionedResource> resource(UUID id) {
         return s.resources.byId.get(id);
     }
 
-    /** A resource by type and name. */
     public Optional<VersionedResource> resource(Resource.Type type, String name) {
         return s.resources.named(type, name);
     }
 
-    /** All resources of a type, by name: the very same list for as long as none of them changes. */
+    /** Returns all resources of a type, sorted by name. The same list instance is returned until one of them changes. */
     public StateList<VersionedResource> resources(Resource.Type type) {
         return s.resources.ofType(type);
     }
 
-    /** The resources of a type whose names begin so, by name. Looks at no others. */
+    /** Returns the resources of a type whose names start with a prefix, sorted by name, without scanning the others. */
     public List<VersionedResource> resources(Resource.Type type, String start) {
         return s.resources.find(type, start);
     }
@@ -143,14 +140,13 @@ public final class ClusterState {
     }
 
     /**
-     * When a client, group or schedule last changed when backups are due, leader's time in epoch microseconds; 0 for
-     * never. What it says now tells nothing of the time before.
+     * Returns when a client, group or schedule last changed its backup times, in the leader's epoch microseconds; 0 for never.
+     * Its current settings say nothing about earlier times.
      */
     public long replannedMicros(UUID resource) {
         return s.resources.replanned.get(resource).orElse(0L);
     }
 
-    /** A job by id. */
     public Optional<JobRecord> job(UUID id) {
         return s.jobs.byId.get(id);
     }
@@ -160,7 +156,7 @@ public final class ClusterState {
         return s.jobs.byId.list();
     }
 
-    /** The jobs of one client, the one that began last first. Looks at no others. */
+    /** Returns one client's jobs from an index, most recently started first. */
     public StateList<JobRecord> jobsOf(UUID client) {
         return s.jobs.ofClient(client);
     }
@@ -175,29 +171,22 @@ public final class ClusterState {
         return s.jobs.checkpointed.list();
     }
 
-    /**
-     * When the newest good backup of a client began, leader's time in epoch microseconds; also when its job is
-     * kept no more. Empty when there was none.
-     */
+    /** Returns when the client's newest good backup began, in the leader's epoch microseconds, even if its job was dropped. */
     public Optional<Long> backedMicros(UUID client) {
         return s.jobs.backed.get(client);
     }
 
-    /**
-     * Whether this was a job that the cluster state has let go, as it keeps the newest {@link #MAX_JOBS}. If it has made a piece,
-     * that was protected by then.
-     */
+    /** Whether the job is old enough to have been dropped under {@link #MAX_JOBS}. Its piece, if any, was protected by then. */
     public boolean isForgotten(UUID job) {
         return !s.jobs.byId.containsKey(job)
                 && keepsJobsFrom().filter(oldest -> job.compareTo(oldest.id()) < 0).isPresent();
     }
 
-    /** The job from which on, by id, the cluster state has all; empty while it has forgotten none. */
+    /** Returns the job from which, in id order, the history is complete; empty if no job was dropped yet. */
     public Optional<JobRecord> keepsJobsFrom() {
         return s.jobs.dropped > 0 ? derived.get(KEPT_FROM, s.jobs::nextToForget) : Optional.empty();
     }
 
-    /** The jobs that are open. */
     public List<JobRecord> openJobs() {
         return s.jobs.open.list();
     }
@@ -209,7 +198,7 @@ public final class ClusterState {
         return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
-    /** Of the {@link #unprotectedPieces}, those that SYNC and a switchover wait for: see {@link ReplicationWaitRules}. */
+    /** Returns the {@link #unprotectedPieces} that SYNC and a switchover wait for; see {@link ReplicationWaitRules}. */
     public List<JobRecord> awaitedPieces() {
         List<JobRecord> pieces = unprotectedPieces();
         return pieces.isEmpty()
@@ -217,7 +206,7 @@ public final class ClusterState {
                 : pieces.stream().filter(new ReplicationWaitRules(this)::includes).toList();
     }
 
-    /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Cheap. */
+    /** Returns a cheap test of whether a client's agents were revoked since a time in epoch microseconds. */
     public BiPredicate<UUID, Long> revokedSince() {
         return new ReplicationWaitRules(this).revokedSince();
     }
@@ -231,7 +220,7 @@ public final class ClusterState {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** The storages that were lost while their site went on, by address, the healed ones among them. */
+    /** Returns the storages that were lost while their site kept running, including repaired ones, sorted by address. */
     public List<FailedOverStorage> storageMoves() {
         return s.storages.moves.values().toList();
     }
@@ -271,7 +260,7 @@ public final class ClusterState {
         return s.lifetime.holds.values().toList();
     }
 
-    /** A hold that names this piece. */
+    /** Returns a legal hold that covers the piece, if any. */
     public Optional<LegalHold> holdOn(UUID piece, UUID client) {
         return s.lifetime.holds.values().filter(h -> h.holds(piece, client)).findFirst();
     }
@@ -296,25 +285,22 @@ public final class ClusterState {
         return mbr().filter(m -> !m.has(Site.DR)).isPresent();
     }
 
-    /** Whether there is a DR site that has been in SYNC: it has the pieces of the jobs that are forgotten. */
+    /** Whether a DR site exists and has been in SYNC, so that it has the pieces of dropped jobs. */
     public boolean hasFilledDr() {
         return !hasOneSite() && !s.site.drIsNew;
     }
 
-    /**
-     * Since when this epoch goes on without what the other site may have of its own, because it began by
-     * force, leader's time; 0 when the other site has reconciled since.
-     */
+    /** Returns the leader's time of the forced failover, until the other site has reconciled its own changes; otherwise 0. */
     public long forcedMicros() {
         return s.site.forcedMicros;
     }
 
-    /** When this record was last taken from a store's copy, which may have lacked the newest changes; 0 for never. */
+    /** Returns when this state was last recovered from a store's copy, which may have lacked the newest changes; 0 for never. */
     public long recoveredMicros() {
         return s.site.recoveredMicros;
     }
 
-    /** The same state, taken from a store's copy at this time: for the seed of a new lineage. */
+    /** Returns a copy marked as recovered from a store at the given time, to seed a new lineage. */
     public ClusterState recoveredAt(long micros) {
         StateSections next = new StateSections(s);
         next.site.recoveredMicros = micros;
@@ -326,15 +312,14 @@ public final class ClusterState {
         return !s.site.autoFailoverOff;
     }
 
-    /** What an operator has chosen for writes that cannot be PROTECTED. */
+    /** Returns the configured policy for writes that cannot be PROTECTED. */
     public AckPolicy ackPolicy() {
         return s.site.ackPolicy;
     }
 
     /**
-     * The policy that holds now. Protection is against the loss of this site: where the other one is lost
-     * already, because this epoch began by force or an operator has abandoned it, writes and backups go on
-     * until replication has been SYNC again.
+     * Returns the policy in force. If the other site is already lost, after a forced failover or because an operator has
+     * abandoned it, writes and backups continue until replication has been SYNC again.
      */
     public AckPolicy bindingPolicy() {
         return s.site.forcedMicros == 0 && s.site.abandoned == null
@@ -347,7 +332,7 @@ public final class ClusterState {
         return s.site.autoFailoverRequires;
     }
 
-    /** What a loss of the active site would put into the loss ledger now. */
+    /** Returns the jobs that would enter the loss ledger if the active site were lost now. */
     public List<JobRecord> atRisk() {
         return Stream.concat(openJobs().stream(), s.jobs.unprotected.list().stream())
                 .sorted(Comparator.comparing(JobRecord::id))
@@ -383,7 +368,7 @@ public final class ClusterState {
         return s.resources.before(forced);
     }
 
-    /** Whether an entry did something: not refused, and no repetition; yes when that is forgotten. */
+    /** Whether an entry took effect, being neither refused nor a repeat. True if its reply is no longer cached. */
     boolean wasDone(UUID operation, long index) {
         return s.journal
                 .operations
@@ -402,7 +387,7 @@ public final class ClusterState {
         return s.site.epochs;
     }
 
-    /** The audit log's newest entries, and what proves the older ones. */
+    /** Returns the audit log's newest entries, and the hashes that authenticate older ones. */
     public AuditChain auditChain() {
         return s.journal.chain;
     }
@@ -423,7 +408,7 @@ public final class ClusterState {
         return suspended().keySet().stream().filter(this::isSurvivor).collect(Collectors.toSet());
     }
 
-    /** What the last {@link StateCommand.SetSuspended} has recorded. */
+    /** Returns the reasons that the last {@link StateCommand.SetSuspended} recorded, by client; an empty one marks a survivor. */
     public java.util.Map<UUID, String> suspended() {
         java.util.Map<UUID, String> map = new java.util.TreeMap<>();
         s.site.suspended.forEach(e -> map.put(e.getKey(), e.getValue()));
@@ -435,7 +420,7 @@ public final class ClusterState {
         return Optional.ofNullable(s.site.draining);
     }
 
-    // ------------------------------------------------------------------ bytes
+    // Serialization
 
     /** The state as bytes; equal states have equal bytes. */
     public ByteString toBytes() {
@@ -472,22 +457,19 @@ public final class ClusterState {
         }
     }
 
-    // ------------------------------------------------------------------ apply
+    // Applying entries
 
     /**
-     * The next state.
+     * Applies a log entry, and returns the next state with the reply.
      *
-     * @param entry with the leader's time
-     * @param index of the entry in the log, larger than any before
+     * @param entry stamped with the leader's time
+     * @param index the entry's log index, larger than any before
      */
     public LogEntryResult apply(CommandEntry entry, long index) {
         return apply(entry, index, Optional.empty());
     }
 
-    /**
-     * The same where a seed may be on its way whose state is known: one with the hash that the seed
-     * announces is taken as it is, instead of being read from bytes once more.
-     */
+    /** Like {@link #apply(CommandEntry, long)}, but uses {@code expectedSeed} instead of parsing a seed with the same hash. */
     public LogEntryResult apply(CommandEntry entry, long index, Optional<ClusterState> known) {
         Optional<AuditAndReplySection.CachedReply> before =
                 s.journal.operations.get(entry.operation());
@@ -582,7 +564,7 @@ public final class ClusterState {
         return new Refused(code, message, next, s.site.epoch);
     }
 
-    /** Why a switchover is refused while a report is open. */
+    /** Returns the message that refuses a switchover while a divergence report is unsigned. */
     public static String unsigned(DivergenceReport report) {
         return "Refused: what site "
                 + report.epoch().site().word()
@@ -603,7 +585,6 @@ public final class ClusterState {
         return toBytes().hashCode();
     }
 
-    /** A description for logs. */
     @Override
     public String toString() {
         return "ClusterState{epoch "
@@ -617,7 +598,7 @@ public final class ClusterState {
                 + "}";
     }
 
-    /** Not to be changed. */
+    /** Callers must not modify the sections. */
     StateSections sections() {
         return s;
     }

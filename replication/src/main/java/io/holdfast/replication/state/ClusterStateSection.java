@@ -9,14 +9,14 @@ import io.holdfast.replication.state.CommandReply.Refused;
  * reassigned only in a private copy while the next state is built. Add a new field to {@link #write} and {@link #read} as well.
  */
 abstract class ClusterStateSection implements Cloneable {
-    /** All parts of the same state. */
+    /** All sections of the state to which this one belongs. */
     StateSections all;
 
     ClusterStateSection(StateSections all) {
         this.all = all;
     }
 
-    /** A copy of a part, for another state. */
+    /** Returns a shallow copy of a section that belongs to {@code into}. */
     @SuppressWarnings("unchecked") // a clone is of the same class
     static <S extends ClusterStateSection> S copy(S part, StateSections into) {
         try {
@@ -28,22 +28,22 @@ abstract class ClusterStateSection implements Cloneable {
         }
     }
 
-    /** Puts its fields into a message. */
+    /** Serializes this section's fields. */
     abstract void write(State.Builder b);
 
-    /** Reads what {@link #write} has put there. */
+    /** Reads the fields that {@link #write} wrote. */
     abstract void read(State p);
 
     final Refused refused(Code code, String message, String next) {
         return new Refused(code, message, next, all.site.epoch);
     }
 
-    /** A note of what may happen without anybody's request, and so enters the {@link AuditChain} from here. */
+    /** Records an event that can occur without a user's request, and so must enter the {@link AuditChain} from here. */
     final void event(String action, long now, String who, String what, String subject) {
         all.journal.event(action, new AuditRecord(now, all.site.epoch, who, what, subject));
     }
 
-    /** A note for the nodes' logs. The request behind it is in the audit log. */
+    /** Records a note for the nodes' logs only; the request behind it is already in the audit log. */
     final void note(long now, String who, String what, String subject) {
         all.journal.add(new AuditRecord(now, all.site.epoch, who, what, subject));
     }

@@ -5,13 +5,12 @@ import io.holdfast.standard.Epoch;
 import java.util.UUID;
 
 /**
- * One entry of the Raft log: a command, its proposer, and the epoch.
+ * One entry of the Raft log.
  *
- * @param operation a repeated one returns the first reply
- * @param epoch of the proposer: refused unless it is the state's (for an {@link
- *     StateCommand.EpochChange} and seeding: unless it is not lower)
- * @param timeMicros leader's time when it appended the entry, epoch microseconds; 0 in a proposal
- * @param command what to do
+ * @param operation the idempotency key: a repeated operation gets its first reply
+ * @param epoch the proposer's epoch, which must equal the state's; for an {@link StateCommand.EpochChange} or a seed, it may be
+ *     higher
+ * @param timeMicros the leader's time when it appended the entry, epoch microseconds; 0 in a proposal
  */
 public record CommandEntry(UUID operation, Epoch epoch, long timeMicros, StateCommand command) {
     /** The version of entries that this program writes, and the only one it reads. */
@@ -32,7 +31,7 @@ public record CommandEntry(UUID operation, Epoch epoch, long timeMicros, StateCo
         return CommandEntryCodec.entry(bytes);
     }
 
-    /** The same entry with the leader's time. */
+    /** Returns a copy stamped with the leader's time. */
     public CommandEntry at(long micros) {
         return new CommandEntry(operation, epoch, micros, command);
     }

@@ -19,8 +19,7 @@ import java.util.stream.Stream;
  * Finds the changes of a lineage left behind by a forced failover that the surviving lineage lacks. Pure.
  *
  * <p>Each change that the returned site acknowledged beyond the fork appears in the report once: those of resources under their
- * resource, those of jobs under their job, notes of the audit as they are. What a lineage writes about itself is not carried over:
- * replication status, what was protected, who was suspended, drains, how far a group restore was. Events in the {@link AuditChain}
+ * resource, those of jobs under their job, notes of the audit as they are. A lineage's own bookkeeping is not carried over: replication status, protection, suspensions, drains, group restore progress. Events in the {@link AuditChain}
  * are carried over by the nodes that have them.
  *
  * <p>The log may have been purged up to some entry beyond the fork. Therefore a resource appears in the report also when only its
@@ -31,18 +30,18 @@ public final class DivergenceDetector {
 
     /** How a divergent resource relates to the surviving lineage. */
     public enum Kind {
-        /** Both sites came to the same: nothing to do. */
+        /** Both sites made the same change; nothing to do. */
         IDENTICAL,
-        /** New at the returned site, its name is free here. */
+        /** Created at the returned site, under a name that is free here. */
         ADDITIVE,
-        /** Changed there; here it is something else: changed too, as at the fork, or its name taken. */
+        /** Changed at the returned site and different here, or its name is taken here. */
         CONFLICT,
-        /** Nothing is left of it: taken back there, or deleted here since the fork. */
+        /** Reverted at the returned site, or deleted here since the fork. */
         OBSOLETE
     }
 
     /**
-     * Classifies. The first row that applies:
+     * Classifies a divergent resource by the first matching row:
      *
      * <pre>
      * theirs = base                                   OBSOLETE   changed there and changed back
@@ -52,7 +51,7 @@ public final class DivergenceDetector {
      * anything else                                   CONFLICT
      * </pre>
      *
-     * A change of an object which is untouched here is a CONFLICT too: somebody has to choose.
+     * A change of an object which is untouched here is a CONFLICT too: an operator must choose.
      *
      * @param nameTaken whether another resource has its type and name here
      */
@@ -73,7 +72,7 @@ public final class DivergenceDetector {
         return Kind.CONFLICT;
     }
 
-    /** Classifies against a state as it is now. */
+    /** Classifies a divergent resource against the current surviving state. */
     public static Kind classify(DivergentResource item, ClusterState ours) {
         boolean taken =
                 item.theirs()
@@ -88,31 +87,29 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Where a lineage left the one that goes on.
+     * The point where a lineage diverged from the surviving one.
      *
-     * @param term of the last common entry
-     * @param index of the last common entry, in the divergent lineage; what comes after it diverged
-     * @param base the resources then
+     * @param term the term of the last common entry
+     * @param index the index of the last common entry, in the divergent lineage
+     * @param base the resources at that point
      */
     public record ForkPoint(long term, long index, Map<UUID, Resource> base) {
-        /** Copies the map. */
         public ForkPoint {
             base = Map.copyOf(base);
         }
 
-        /** Whether an entry of the divergent log is not in the log that was taken over. */
+        /** Whether the fork precedes an entry of the divergent log, so that the surviving lineage lacks that entry. */
         public boolean isBefore(long entryTerm, long entryIndex) {
             return entryTerm > term || entryIndex > index;
         }
     }
 
     /**
-     * Where a lineage left another.
+     * Finds where a lineage diverged from the surviving one.
      *
-     * @param lineage the divergent one
-     * @param theirs its state
+     * @param theirs the state of {@code lineage}
      * @param ours the state of the surviving lineage
-     * @return empty when it did not: it goes on, or was handed over as a whole
+     * @return empty if it did not diverge: it is still current, or was handed over completely
      */
     public static Optional<ForkPoint> forkOf(UUID lineage, ClusterState theirs, ClusterState ours) {
         for (EpochRecord epoch : ours.epochs()) {
@@ -134,7 +131,7 @@ public final class DivergenceDetector {
         if (goesOn) {
             return Optional.empty();
         }
-        // A branch of its own: all of it diverged, from the state that was planted in it.
+        // An independent branch: everything after its seed has diverged.
         return theirs.epochs().stream()
                 .map(e -> e.change().epoch())
                 .filter(e -> theirs.isFork(e) && theirs.lineageOf(e).equals(Optional.of(lineage)))
@@ -143,15 +140,13 @@ public final class DivergenceDetector {
     }
 
     /**
-     * The report of one member of a site that returned.
+     * Builds the divergence report of one member of a returned site.
      *
-     * @param member the node that hands it over
-     * @param lineage the divergent one
-     * @param fork where it left
-     * @param theirs its state at its end
-     * @param log what its log still holds, in order; entries up to the fork are passed over
-     * @param lastTerm term of its last entry
-     * @param lastIndex index of its last entry
+     * @param lineage the divergent lineage
+     * @param theirs its final state
+     * @param log its unpurged entries, in order; those up to the fork are skipped
+     * @param lastTerm the term of its last entry
+     * @param lastIndex the index of its last entry
      * @param ours the state of the surviving lineage
      */
     public static DivergenceReport report(
@@ -359,7 +354,7 @@ public final class DivergenceDetector {
         }
     }
 
-    /** What became of the jobs that the log names, and of pieces that both sites know differently. */
+    /** Classifies the jobs in the divergent log, unprotected pieces, and jobs whose pieces differ between the sites. */
     private static List<DivergentJob> jobs(
             Set<UUID> named, ClusterState theirs, ClusterState ours) {
         Set<UUID> all = new TreeSet<>(named);
@@ -409,7 +404,7 @@ public final class DivergenceDetector {
                 job.message());
     }
 
-    /** Whether both lineages know a piece of this job, and not the same one. */
+    /** Whether the two lineages have different pieces for this job. */
     public static boolean isCorrupt(JobRecord theirs, ClusterState ours) {
         return theirs.state().isComplete()
                 && theirs.row().isPresent()

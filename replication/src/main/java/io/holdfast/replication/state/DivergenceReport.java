@@ -11,21 +11,20 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * The changes that a site, returned after a forced failover, had acknowledged beyond the fork. It is computed by
- * {@link DivergenceDetector} at each returned member, and kept in the surviving lineage; of several members the one with the
- * longest log wins.
+ * The changes that a site, returned after a forced failover, had acknowledged beyond the fork. {@link DivergenceDetector}
+ * computes it at each returned member, and the surviving lineage keeps that of the member with the longest log.
  *
- * @param lineage the divergent one
- * @param epoch its newest
- * @param forkIndex its last entry that was taken over; -1 when it was a branch of its own
- * @param members the nodes that have handed over what they had
- * @param lastTerm term of its last entry
- * @param lastIndex index of its last entry
- * @param resources by id
- * @param jobs by id
- * @param notes of its audit, oldest first
- * @param timeMicros when it was taken, leader's time
- * @param signature of the operator who has dealt with it
+ * @param lineage the divergent lineage
+ * @param epoch its newest epoch
+ * @param forkIndex its last entry that was taken over; -1 if it was an independent branch
+ * @param members the nodes that have handed over their changes
+ * @param lastTerm the term of its last entry
+ * @param lastIndex the index of its last entry
+ * @param resources sorted by id
+ * @param jobs sorted by id
+ * @param notes its audit notes, oldest first
+ * @param timeMicros the leader's time when the report was received
+ * @param signature the operator's sign-off
  */
 public record DivergenceReport(
         UUID lineage,
@@ -39,7 +38,6 @@ public record DivergenceReport(
         List<AuditRecord> notes,
         long timeMicros,
         Optional<Signature> signature) {
-    /** Copies the collections. */
     public DivergenceReport {
         members = Collections.unmodifiableSortedSet(new TreeSet<>(members));
         resources = List.copyOf(resources);
@@ -48,20 +46,19 @@ public record DivergenceReport(
     }
 
     /**
-     * Who has dealt with it, and when.
+     * An operator's sign-off.
      *
-     * @param timeMicros leader's time
-     * @param reason in the operator's words
+     * @param timeMicros the leader's time
      */
     public record Signature(String who, long timeMicros, String reason) {}
 
-    /** Whether somebody has to look at it: a resource diverged, or a piece is corrupt. */
+    /** Whether an operator must review the report: a resource diverged, or a piece is corrupt. */
     public boolean needsSignature() {
         return !resources.isEmpty()
                 || jobs.stream().anyMatch(j -> j.fate() == DivergentJob.Fate.CORRUPTION);
     }
 
-    /** Whether it stands in the way of a switchover. */
+    /** Whether the report still awaits a signature, and so blocks a switchover. */
     public boolean isOpen() {
         return needsSignature() && signature.isEmpty();
     }
@@ -80,7 +77,7 @@ public record DivergenceReport(
         return DivergenceCodec.report(bytes);
     }
 
-    /** This report when another member's of the same lineage has come: the longer log is believed. */
+    /** Merges in another member's report of the same lineage; the longer log wins. New findings void the signature. */
     DivergenceReport with(DivergenceReport other) {
         TreeSet<String> all = new TreeSet<>(members);
         all.addAll(other.members);
@@ -95,7 +92,7 @@ public record DivergenceReport(
                 all, news ? other.timeMicros : timeMicros, news ? Optional.empty() : signature);
     }
 
-    /** This report as handed over by these members; by none while their jobs are still on the way. */
+    /** Returns a copy with the given members, which are empty while their jobs are still being sent. */
     public DivergenceReport from(Set<String> newMembers) {
         return as(new TreeSet<>(newMembers), timeMicros, signature);
     }

@@ -8,16 +8,14 @@ import java.util.UUID;
 /**
  * A job whose state at a returned site differs from that in the surviving lineage.
  *
- * @param job its id
  * @param kind {@code backup}, {@code restore}, ...
- * @param client the client resource
- * @param state how it stood at the returned site
+ * @param state its state at the returned site
  * @param openedMicros the leader's time, epoch microseconds
- * @param endedMicros the same; 0 while it was open
- * @param fate what becomes of it
- * @param theirs the piece that the returned site knows
- * @param ours the piece that is known here; only for {@link Fate#CORRUPTION}
- * @param message as the returned site had it
+ * @param endedMicros 0 if it was still open
+ * @param fate how reconciliation treats it
+ * @param theirs the returned site's piece
+ * @param ours the surviving lineage's piece; only for {@link Fate#CORRUPTION}
+ * @param message the returned site's message
  */
 public record DivergentJob(
         UUID job,
@@ -30,20 +28,20 @@ public record DivergentJob(
         Optional<ChunkId> theirs,
         Optional<ChunkId> ours,
         String message) {
-    /** Whether it writes to a store. */
+    /** Whether the job writes to a store. */
     public boolean isBackup() {
         return JobKind.of(kind, null).writesBackup();
     }
 
-    /** What becomes of a divergent job. */
+    /** How reconciliation treats a divergent job. */
     public enum Fate {
         /** Its piece is taken over (RECOVERED_FROM_DIVERGENCE). */
         RECOVERED,
-        /** It was unfinished there; what it had stored stays unreferenced. */
+        /** The job was unfinished at the returned site; its stored data stays unreferenced. */
         ABORTED,
-        /** It ended there without a piece: kept for the record. */
+        /** The job ended without a piece, and is kept as history only. */
         HISTORY,
-        /** Both sites have a piece of this job, and not the same one: verify both. */
+        /** The sites have different pieces for this job; verify both. */
         CORRUPTION
     }
 }

@@ -8,14 +8,12 @@ import java.util.UUID;
 /**
  * A resource that a returned site changed beyond the fork.
  *
- * @param id of the resource
- * @param base as it stood at the fork; empty when it did not exist
- * @param theirs as the returned site left it; empty when it deleted it
- * @param changes the acknowledged entries, oldest first; empty when the log no longer has them
+ * @param base the resource at the fork; empty if it did not exist
+ * @param theirs the returned site's last version; empty if deleted
+ * @param changes the acknowledged entries, oldest first; empty if the log no longer has them
  */
 public record DivergentResource(
         UUID id, Optional<Resource> base, Optional<Resource> theirs, List<Change> changes) {
-    /** Copies the list. */
     public DivergentResource {
         changes = List.copyOf(changes);
     }
@@ -29,7 +27,7 @@ public record DivergentResource(
      */
     public record Change(long index, long timeMicros, boolean deletes) {}
 
-    /** Its name and type, from wherever it still has one. */
+    /** Returns the returned site's version or, if it was deleted, the base; used for the name and type. */
     public Optional<Resource> named() {
         return theirs.or(() -> base);
     }

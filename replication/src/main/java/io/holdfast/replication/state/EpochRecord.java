@@ -1,9 +1,4 @@
 package io.holdfast.replication.state;
 
-/**
- * When an epoch began.
- *
- * @param change which, and out of which lineage
- * @param timeMicros leader's time, epoch microseconds
- */
+/** An epoch change, with the leader's time at which it was applied, in epoch microseconds. */
 public record EpochRecord(StateCommand.EpochChange change, long timeMicros) {}

@@ -7,17 +7,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A data piece that has expired, at both sites or at one, and whose bytes are not yet known to be gone from
- * both. One that a site still keeps stays here until it expires there as well.
+ * A data piece that has expired, at both sites or at one, and whose data is not yet known to be gone from both. If a site still
+ * keeps it, this entry stays until it expires there too.
  *
- * @param piece its identity
- * @param header id of its PIECE frame: what a mark takes from the roots
- * @param client whose it is; all zeros when nobody knows
- * @param job that made it; empty when nobody knows
- * @param timeMicros leader's time, epoch microseconds; of the newer one when it expired at one site first
+ * @param header the id of its PIECE frame, which a mark removes from the roots
+ * @param client all zeros if unknown
+ * @param job the job that made it; empty if unknown
+ * @param timeMicros the leader's time of the latest expiry, epoch microseconds
  * @param who the operator, or {@code retention}
- * @param reason why, for display
- * @param onlyAt the one site where it has expired, while the other keeps it; empty: both
+ * @param reason for display
+ * @param onlyAt the site where it has expired while the other keeps it; empty for both sites
  */
 public record ExpiredPiece(
         UUID piece,
@@ -28,32 +27,30 @@ public record ExpiredPiece(
         String who,
         String reason,
         Optional<Site> onlyAt) {
-    /** Refuses the witness, which keeps nothing. */
+    /** Rejects the witness, which stores no backups. */
     public ExpiredPiece {
         requireStore(onlyAt);
     }
 
-    /** The name under which a PIECE frame that no catalog lists is ended: a job can commit many, all of one piece. */
+    /** Returns the id under which an uncatalogued PIECE frame is expired. A job can commit many frames with the same piece id. */
     public static UUID ofUnlisted(ChunkId header) {
         return UUID.nameUUIDFromBytes(header.bytes());
     }
 
-    /** Whether it is of such a frame, and so needs no tombstone. */
+    /** Whether this is the expiry of an uncatalogued frame, which needs no tombstone. */
     public boolean isUnlisted() {
         return piece.equals(ofUnlisted(header));
     }
 
-    /** Whether no site keeps it any more. */
     public boolean isEverywhere() {
         return onlyAt.isEmpty();
     }
 
-    /** Whether it has expired at a site. */
     public boolean isAt(Site site) {
         return onlyAt.isEmpty() || onlyAt.get() == site;
     }
 
-    /** The site that keeps it alone; empty when none does. */
+    /** Returns the only site that still keeps the piece; empty if it has expired at both. */
     public Optional<Site> keeper() {
         return onlyAt.map(Site::peer);
     }

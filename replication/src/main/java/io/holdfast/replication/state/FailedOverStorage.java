@@ -15,7 +15,7 @@ import java.util.UUID;
  * @param who the operator
  * @param reason in the operator's words
  * @param lost jobs whose pieces were only there
- * @param overMicros when the storage took over again, leader's time; 0 until then
+ * @param overMicros when the storage was back in service, leader's time; 0 until then
  */
 public record FailedOverStorage(
         Endpoint storage,
@@ -25,7 +25,6 @@ public record FailedOverStorage(
         String reason,
         List<UUID> lost,
         long overMicros) {
-    /** Copies the list. */
     public FailedOverStorage {
         lost = List.copyOf(lost);
     }

@@ -4,16 +4,16 @@ import io.holdfast.standard.Epoch;
 import java.util.Optional;
 
 /**
- * A forced failover, with the previous value of each resource written since: the base for a conflict report. Resources not listed
- * are unchanged since the failover.
+ * A forced failover, with the previous value of each resource written since: the base for a conflict report. Resources not
+ * listed are unchanged since the failover.
  *
- * @param epoch that the change opened
- * @param base by resource id; empty where there was no such resource. Of the newest fork it grows
- *     with each first write of a resource; an older one ends where the next begins
+ * @param epoch the epoch that the failover opened
+ * @param base by resource id; empty if the resource did not exist. Only the newest baseline grows, on each first write of a
+ *     resource
  */
 record FailoverBaseline(
         Epoch epoch, PersistentMap<java.util.UUID, Optional<VersionedResource>> base) {
-    /** This fork, once a resource is about to be written. */
+    /** Returns a baseline that includes the resource's current value, unless it already has an earlier one. */
     FailoverBaseline before(java.util.UUID id, Optional<VersionedResource> now) {
         return base.containsKey(id) ? this : new FailoverBaseline(epoch, base.with(id, now));
     }

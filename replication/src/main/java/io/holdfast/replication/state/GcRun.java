@@ -8,21 +8,17 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One GC operation that a leader ordered on a store. While unfinished it is the lease on that store's collector; starting another
- * run takes the lease over.
+ * One GC operation that a leader ordered on a store. While unfinished it is the lease on that store's collector; starting
+ * another run takes the lease over.
  *
- * @param id its own
- * @param storage logical address of the storage
- * @param site whose store
- * @param work what was ordered
- * @param epoch in which
- * @param node the leader
- * @param beganMicros leader's time, epoch microseconds
- * @param endedMicros leader's time; 0 while it is running
- * @param outcome in a word: DONE, WAITS, REFUSED, FAILED, UNKNOWN; empty while it is running
- * @param reasons why not, at most {@link #MAX_REASONS}
- * @param frames that became fossils of a mark, or were deleted by a sweep
- * @param bytes of them
+ * @param storage the logical address of the storage
+ * @param node the leader that ordered it
+ * @param beganMicros the leader's time, epoch microseconds
+ * @param endedMicros 0 while running
+ * @param outcome DONE, WAITS, REFUSED, FAILED or UNKNOWN; empty while running
+ * @param reasons why it was not done; at most {@link #MAX_REASONS}
+ * @param frames the frames that a mark turned into fossils, or that a sweep deleted
+ * @param bytes the size of those frames
  */
 public record GcRun(
         UUID id,
@@ -37,14 +33,13 @@ public record GcRun(
         List<String> reasons,
         long frames,
         long bytes) {
-    /** Reasons that are kept. */
     public static final int MAX_REASONS = 20;
 
-    /** What was ordered. */
+    /** The phase of garbage collection. */
     public enum Work {
-        /** To find out what nobody refers to. */
+        /** Finds unreferenced frames. */
         MARK,
-        /** To delete what two marks have found. */
+        /** Deletes the frames that two marks have found unreferenced. */
         SWEEP;
 
         static Work ofWord(String word) {
@@ -57,7 +52,6 @@ public record GcRun(
         }
     }
 
-    /** Copies the list. */
     public GcRun {
         reasons = List.copyOf(reasons.subList(0, Math.min(reasons.size(), MAX_REASONS)));
     }

@@ -11,27 +11,22 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A job's entry in the cluster state.
+ * A job's entry in the cluster state. Times are the leader's, in epoch microseconds.
  *
- * @param job identity and identifiers, logical
+ * @param job the job's id and logical identifiers
  * @param kind {@code backup}, {@code restore}, ...
- * @param client the client resource
  * @param level {@code full}, {@code incremental}, {@link #IMPORT}, {@link WalSource#LEVEL}, or empty
- * @param epoch in which it was opened
- * @param openedMicros leader's time when it was opened, epoch microseconds
- * @param state how far it has come
- * @param endedMicros leader's time when it ended; 0 while it is open
- * @param row the catalog row of the piece it made, so that it can be applied again
- * @param pieceHeader id of the committed PIECE frame
- * @param totals what it moved
+ * @param epoch the epoch in which it was opened
+ * @param endedMicros 0 while it is open
+ * @param row the catalog row of its piece, kept so that it can be written again
+ * @param pieceHeader the id of the committed PIECE frame
  * @param storedMessage the {@link #message} and the {@link #reason}, as an {@link EndMessage}
  * @param stored where the piece was committed
- * @param protectedMicros leader's time when it became DR_PROTECTED; 0 while it is not
- * @param recovered whether it came from a returned site after a forced failover
- *     (RECOVERED_FROM_DIVERGENCE)
- * @param expiredMicros leader's time when the piece expired; 0 while it has not
+ * @param protectedMicros when the piece became DR_PROTECTED, or 0
+ * @param recovered whether it came from a returned site after a forced failover (RECOVERED_FROM_DIVERGENCE)
+ * @param expiredMicros when the piece expired, or 0
  * @param continues the CHECKPOINTED job that this one resumes
- * @param continuedBy of a CHECKPOINTED job: the one that resumes it, once that is opened
+ * @param continuedBy the job that resumes this one, once it is opened
  */
 public record JobRecord(
         Job job,
@@ -52,25 +47,22 @@ public record JobRecord(
         long expiredMicros,
         Optional<UUID> continues,
         Optional<UUID> continuedBy) {
-    /**
-     * In a catalog row's free fields: the sources, in lines, that its piece should hold and does not, or of
-     * which it has only few of the files that they had.
-     */
+    /** Optional catalog field: the sources, one per line, that are missing from the backup or have shrunk sharply. */
     public static final String LACKS = "lacks";
 
-    /** In a catalog row's free fields, as {@code true}: the backup is of some of its client's sources alone. */
+    /** Optional catalog field: {@code true} if the backup covers only some of its client's sources. */
     public static final String PARTIAL = "partial";
 
-    /** In a catalog row's free fields: how many files and folders could not be read, or kept. */
+    /** Optional catalog field: how many files and folders could not be read or stored. */
     public static final String LEFT_OUT = "leftOut";
 
-    /** In a catalog row's free fields: there when the program after the backup has failed. */
+    /** Optional catalog field: present if the post-backup program failed. */
     public static final String AFTER_FAILED = "afterFailed";
 
-    /** The level of a backup job that imports what another program made. */
+    /** The level of a job that imports another program's backup. */
     public static final String IMPORT = JobKind.IMPORT_LEVEL;
 
-    /** For anything but COMPLETE: what happened, to which thing, what next. */
+    /** Returns the explanation of any outcome other than COMPLETE. */
     public String message() {
         return EndMessage.text(storedMessage);
     }
@@ -80,12 +72,10 @@ public record JobRecord(
         return EndMessage.reason(storedMessage);
     }
 
-    /** What the job does. */
     public JobKind jobKind() {
         return JobKind.of(kind, level);
     }
 
-    /** Whether it reads a backup onto a client. */
     public boolean isRestore() {
         return jobKind() == JobKind.RESTORE;
     }
@@ -95,12 +85,12 @@ public record JobRecord(
         return jobKind() == JobKind.IMPORT;
     }
 
-    /** Whether it ships a database's log. Such a job is nearly always open, and is no backup of its client. */
+    /** Whether the job ships a database's log. Such a job is nearly always open, and does not count as a backup of its client. */
     public boolean isLog() {
         return jobKind() == JobKind.LOG;
     }
 
-    /** Whether it writes to a store, as an import does too. */
+    /** Whether the job writes to a store; also true for imports. */
     public boolean isBackup() {
         return jobKind().writesBackup();
     }
@@ -110,17 +100,16 @@ public record JobRecord(
         return jobKind() == JobKind.BACKUP;
     }
 
-    /** The job's id. */
     public UUID id() {
         return job.id();
     }
 
-    /** How long a job that has ended took to move its data. */
+    /** Returns how long an ended job spent transferring data, excluding a restore test's checks. */
     public long workMillis() {
         return Math.max(0, (endedMicros - openedMicros) / 1000 - totals.asideMillis());
     }
 
-    /** Whether it made a piece that all sources of its client can be restored from, as far as is known. */
+    /** Whether the job made a piece from which, as far as is known, all sources of its client can be restored. */
     public boolean isGoodBackup() {
         return state.isComplete()
                 && !isImport()
@@ -134,7 +123,7 @@ public record JobRecord(
         return !row.optional().containsKey(LACKS);
     }
 
-    /** Whether the other site has everything that restoring it needs. */
+    /** Whether the other site has everything needed to restore the job's piece. */
     public boolean isProtected() {
         return protectedMicros != 0;
     }
@@ -150,8 +139,8 @@ public record JobRecord(
     }
 
     /**
-     * Whether it is a backup that a switchover has stopped, and no other job goes on with it yet. Of a restore nothing follows:
-     * what it has written is at the site that was left.
+     * Whether this is a backup that a switchover has stopped, and that no job has resumed yet. Restores are not resumed, since
+     * their output is at the old site.
      */
     public boolean awaitsSuccessor() {
         return state == JobState.CHECKPOINTED && isBackup() && continuedBy.isEmpty();
@@ -209,7 +198,7 @@ public record JobRecord(
         return with(protectedMicros, recovered, micros, continuedBy);
     }
 
-    /** The same job and outcome; what became of it, or of its piece, since is another. */
+    /** Returns a copy with new values for the fields that can change after the job has ended. */
     private JobRecord with(
             long protectedAt, boolean hasRecovered, long expiredAt, Optional<UUID> successor) {
         return new JobRecord(

@@ -34,22 +34,22 @@ final class JobSection extends ClusterStateSection {
     /** The same jobs by client, the newest first. */
     PersistentMap<UUID, StateList<JobRecord>> byClient = PersistentMap.empty();
 
-    /** How many are kept no more. */
+    /** The number of old jobs that were dropped. */
     long dropped;
 
     /** When the newest good backup of each client began, from its jobs and from {@link #backedBefore}. */
     PersistentMap<UUID, Long> backed = PersistentMap.empty();
 
-    /** Of the clients whose newest good backup was of a job that is kept no more. */
+    /** The start times of newest good backups whose jobs were dropped, by client. */
     private PersistentMap<UUID, Long> backedBefore = PersistentMap.empty();
 
-    // Those that loops and pages ask for after each change, which must not cost a look at all jobs.
+    // Indexes for the queries that run after every change, and so must not scan all jobs.
     JobIndex open = new JobIndex(job -> job.state() == JobState.OPEN);
     JobIndex unprotected = new JobIndex(JobRecord::isUnprotectedPiece);
     JobIndex checkpointed = new JobIndex(job -> job.state() == JobState.CHECKPOINTED);
     JobIndex restores = new JobIndex(JobRecord::isRestore);
 
-    /** The jobs of which something is true, by id. */
+    /** The jobs that match a filter, by id. */
     record JobIndex(Predicate<JobRecord> which, PersistentMap<UUID, JobRecord> byId) {
         JobIndex(Predicate<JobRecord> which) {
             this(which, PersistentMap.empty());
@@ -72,13 +72,13 @@ final class JobSection extends ClusterStateSection {
         super(all);
     }
 
-    /** Writes a job, and tells of it. */
+    /** Stores a job and emits a change event. */
     void put(JobRecord job) {
         all.tell(new StateChangeEvent.JobChanged(byId.get(job.id()), job));
         keep(job);
     }
 
-    /** The one way by which a job is written. */
+    /** Stores a job and updates the indexes, without an event. All job writes go through here. */
     void keep(JobRecord job) {
         byId.get(job.id()).ifPresent(this::unlist);
         byId = byId.with(job.id(), job);
@@ -108,7 +108,7 @@ final class JobSection extends ClusterStateSection {
                         : byClient.with(job.client(), new StateList<>(own));
     }
 
-    /** Begins with the jobs that were read from bytes. */
+    /** Initializes the section from deserialized jobs. */
     void begin(SortedMap<UUID, JobRecord> jobs) {
         byId = PersistentMap.copyOf(jobs);
         jobs.values().forEach(job -> sort(some -> some.with(job)));
@@ -119,17 +119,17 @@ final class JobSection extends ClusterStateSection {
         byClient = PersistentMap.copyOf(Maps.transformValues(own, StateList::new));
     }
 
-    /** The job that is forgotten next, when there are too many. It may be a few jobs off. */
+    /** Returns the job that would be dropped next. The result may be a few jobs off. */
     Optional<JobRecord> nextToForget() {
         return toForget(2 * OLDEST_LOOKED_AT + surplus());
     }
 
-    /** So many more are looked at: pieces that stay at one site must not hide the jobs behind them. */
+    /** The search for a droppable job is widened by this count, so that unprotected pieces cannot hide the jobs behind them. */
     private int surplus() {
         return Math.max(0, byId.size() - ClusterState.MAX_JOBS);
     }
 
-    /** The first that may go, among so many of the oldest. */
+    /** Returns the first droppable job among the given number of oldest ones. */
     private Optional<JobRecord> toForget(int oldest) {
         return byId.values()
                 .limit(oldest)
@@ -140,7 +140,7 @@ final class JobSection extends ClusterStateSection {
                 .findFirst();
     }
 
-    /** All but the jobs, of which there are many. */
+    /** Writes everything except the jobs, which are numerous and written separately. */
     @Override
     void write(State.Builder b) {
         b.setJobsDropped(dropped);
@@ -148,7 +148,7 @@ final class JobSection extends ClusterStateSection {
                 b.addBackedBeforeBuilder().setClient(uuid(e.getKey())).setMicros(e.getValue()));
     }
 
-    /** After the jobs. */
+    /** Must run after {@link #load}. */
     @Override
     void read(State p) {
         dropped = p.getJobsDropped();
@@ -195,7 +195,7 @@ final class JobSection extends ClusterStateSection {
         return new Done(0);
     }
 
-    /** A job is gone on with once, whoever opens its successor, and how often. */
+    /** Refuses to resume a job: only a checkpointed backup can be resumed, and only once. */
     private Refused notToContinue(UUID id, Optional<JobRecord> job) {
         if (job.isEmpty()) {
             return noJob(id);
@@ -240,7 +240,7 @@ final class JobSection extends ClusterStateSection {
         }
     }
 
-    /** Reads what {@link #backedBefore} was, after the jobs. */
+    /** Restores the last good backup times. Must run after {@link #load}. */
     void backed(SortedMap<UUID, Long> before) {
         backedBefore = PersistentMap.copyOf(before);
         SortedMap<UUID, Long> newest = new TreeMap<>(before);
@@ -274,8 +274,8 @@ final class JobSection extends ClusterStateSection {
     }
 
     /**
-     * After a revocation. What went to the local store in the place of DR's was marked without DR; of a revoked client it is not
-     * protected before DR is seen to have it, and so the way home need not wait for it.
+     * Clears the protection mark of revoked clients' pieces that went to the local store while it replaced DR's. They were
+     * marked without reaching DR; unmarked, they need not be awaited by the storage failback.
      */
     void revoked() {
         if (!allKnow()
@@ -298,7 +298,10 @@ final class JobSection extends ClusterStateSection {
         }
     }
 
-    /** All nodes must apply alike. None of release 0.1 follows a record that has one site, or an audit log. */
+    /**
+     * Whether the rules added after release 0.1 are safe, since all nodes must apply alike. No 0.1 node follows a state that
+     * has one site or an audit chain.
+     */
     private boolean allKnow() {
         return all.view().hasOneSite() || all.journal.chain.size() > 0;
     }
@@ -334,7 +337,7 @@ final class JobSection extends ClusterStateSection {
         }
         Optional<ExpiredPiece> expired = all.lifetime.expiries.get(theirs.row().get().piece());
         JobRecord recovered = theirs.recoveredUnprotected();
-        put( // What one site keeps was protected before the other let it go.
+        put( // A piece that expired at only one site was protected before that.
                 expired.map(e ->
                                 e.isEverywhere()
                                         ? recovered.expiredAt(e.timeMicros())
@@ -367,7 +370,7 @@ final class JobSection extends ClusterStateSection {
 
     private void forgetOldJobs() {
         if (byId.size() > ClusterState.MAX_JOBS) {
-            // Release 0.1 knows no surplus.
+            // Release 0.1 does not widen the search.
             toForget(OLDEST_LOOKED_AT + (allKnow() ? surplus() : 0)).ifPresent(this::forget);
         }
     }

@@ -15,12 +15,12 @@ public enum JobState {
     /** Stopped on request, or by a change of the active site. */
     CANCELLED,
     /**
-     * Stopped by a switchover, because it would have taken too long to wait for. A backup goes on as another job, see
-     * {@link JobRecord#awaitsSuccessor}.
+     * Stopped by a switchover that could not wait for it. A backup is resumed by another job; see {@link
+     * JobRecord#awaitsSuccessor}.
      */
     CHECKPOINTED;
 
-    /** Whether it made what it should make: a piece, or restored files. */
+    /** Whether the job succeeded, with or without warnings. */
     public boolean isComplete() {
         return this == COMPLETE || this == COMPLETE_WITH_WARNINGS;
     }

@@ -3,14 +3,15 @@ package io.holdfast.replication.state;
 /**
  * The file and byte counts of a job.
  *
- * @param files files, folders and links seen
- * @param filesUnchanged of those, whose size, times and inode are as before
- * @param sourceBytes bytes that the piece represents
- * @param bytesRead bytes read from the source, or written to the target
- * @param bytesNew of those, in chunks that the storage lacked, before compression
- * @param bytesStored the same, as sealed frames; counted by the storage, unless that was silent at the job's end
- * @param warnings files that vanished or could not be read
- * @param asideMillis of a restore test: how long it took to compare the files, and to run its program
+ * @param files the files, folders and links seen
+ * @param filesUnchanged the files whose size, times and inode are unchanged
+ * @param sourceBytes the bytes that the piece represents
+ * @param bytesRead the bytes read from the source, or written to the target
+ * @param bytesNew the read bytes in chunks that the storage lacked, before compression
+ * @param bytesStored the size of those chunks as sealed frames; counted by the storage, unless it was unreachable at the job's
+ *     end
+ * @param warnings the files that vanished or could not be read
+ * @param asideMillis the time that a restore test spent comparing files and running its program
  */
 public record JobTotals(
         long files,
@@ -21,7 +22,7 @@ public record JobTotals(
         long bytesStored,
         long warnings,
         long asideMillis) {
-    /** Of a job that did nothing but move data. */
+    /** Creates totals without restore test time. */
     public JobTotals(
             long files,
             long filesUnchanged,
@@ -33,7 +34,6 @@ public record JobTotals(
         this(files, filesUnchanged, sourceBytes, bytesRead, bytesNew, bytesStored, warnings, 0);
     }
 
-    /** The same with another {@link #bytesStored}. */
     public JobTotals withStored(long bytes) {
         return new JobTotals(
                 files,
@@ -46,6 +46,5 @@ public record JobTotals(
                 asideMillis);
     }
 
-    /** Nothing moved. */
     public static final JobTotals NONE = new JobTotals(0, 0, 0, 0, 0, 0, 0);
 }

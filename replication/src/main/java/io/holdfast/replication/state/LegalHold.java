@@ -7,12 +7,10 @@ import java.util.UUID;
 /**
  * A legal hold: the pieces it covers cannot expire, by policy or manually, until it is released.
  *
- * @param id its own
- * @param piece the data piece that it names
- * @param client all data pieces of this client, present and future; exactly one of the two is there
- * @param timeMicros leader's time, epoch microseconds
+ * @param piece the single piece that it covers; exactly one of {@code piece} and {@code client} is present
+ * @param client the client whose present and future pieces it covers
+ * @param timeMicros the leader's time, epoch microseconds
  * @param who the operator
- * @param reason in the operator's words
  */
 public record LegalHold(
         UUID id,
@@ -21,7 +19,6 @@ public record LegalHold(
         long timeMicros,
         String who,
         String reason) {
-    /** Checks that it names one thing. */
     public LegalHold {
         requireOne(id, piece, client);
     }
@@ -32,7 +29,6 @@ public record LegalHold(
         }
     }
 
-    /** Whether it names this piece. */
     public boolean holds(UUID ofPiece, UUID ofClient) {
         return piece.equals(Optional.of(ofPiece)) || client.equals(Optional.of(ofClient));
     }

@@ -26,7 +26,7 @@ public final class LogTail {
     private final Epoch joined;
     private final Base base;
 
-    /** A state as bytes, as a value, or both; with the entries applied. */
+    /** Lazily caches the base state as bytes and as a value, and the state with all entries applied. */
     private static final class Base {
         private volatile @Nullable ByteString bytes;
         private volatile @Nullable ClusterState state;
@@ -109,16 +109,11 @@ public final class LogTail {
     }
 
     /**
-     * Of a member that is not asked in which epoch it stands in the lineage.
+     * Creates a tail from a serialized state, without a joined epoch.
      *
-     * @param lineage which one
-     * @param appliedTerm term of the last entry in {@code state}
-     * @param appliedIndex index of the last entry in {@code state}; -1 when nothing was applied
-     * @param state bytes of the {@link ClusterState}
-     * @param entries the entries after it, without gaps
-     * @param lastTerm term of the last entry
-     * @param lastIndex index of the last entry
-     * @throws FormatException when there is a gap
+     * @param appliedIndex the index of the last entry in {@code state}; -1 if nothing was applied
+     * @param entries the entries after the state, without gaps, ending at {@code lastTerm} and {@code lastIndex}
+     * @throws FormatException if there is a gap
      */
     public LogTail(
             UUID lineage,
@@ -139,7 +134,7 @@ public final class LogTail {
                 ClusterState.NO_EPOCH);
     }
 
-    /** The same, read where the state is at hand; the last entry is that of {@code entries}. */
+    /** Creates a tail from a parsed state, without a joined epoch. */
     public static LogTail of(
             UUID lineage,
             long appliedTerm,
@@ -157,13 +152,11 @@ public final class LogTail {
                 ClusterState.NO_EPOCH);
     }
 
-    /** The same, of a member that stands in the lineage in this epoch. */
     public LogTail joinedIn(Epoch epoch) {
         return new LogTail(
                 lineage, appliedTerm, appliedIndex, base, entries, lastTerm, lastIndex, epoch);
     }
 
-    /** Of which lineage. */
     public UUID lineage() {
         return lineage;
     }
@@ -199,8 +192,8 @@ public final class LogTail {
     }
 
     /**
-     * Newest epoch in which this member stands in the lineage; n = 0 when it has left it, or is not asked:
-     * then what is applied counts.
+     * Returns the newest epoch in which this member belongs to the lineage. If it has left or was not asked, this is {@link
+     * ClusterState#NO_EPOCH}, and the applied epoch counts instead.
      */
     public Epoch joined() {
         return joined;
@@ -214,8 +207,8 @@ public final class LogTail {
     public record LogEntry(long term, long index, ByteString data) {}
 
     /**
-     * How it stands to other tails; empty when it is not whole: the entry that opened its lineage is not
-     * in it. A member that has just started may have applied nothing yet.
+     * Returns this tail's rank; empty if it lacks the entry that opened its lineage. A member that has just started may have
+     * applied nothing yet.
      */
     public Optional<LogTailRank> key() {
         List<Epoch> all = epochs(materialize());
@@ -240,7 +233,7 @@ public final class LogTail {
                 .toList();
     }
 
-    /** The one that a promotion goes on from, see {@link LogTailRank}; empty when none is whole. */
+    /** Returns the tail from which a promotion continues (see {@link LogTailRank}); empty if none is complete. */
     public static Optional<LogTail> newest(List<LogTail> tails) {
         record Keyed(LogTailRank key, LogTail tail) {}
         List<Keyed> whole =
@@ -257,7 +250,11 @@ public final class LogTail {
         return base.with(entries);
     }
 
-    /** The epoch change that forks a new lineage off this tail. The other site was heard last at this time, epoch microseconds; 0 for none. */
+    /**
+     * Returns the epoch change that forks a new lineage off this tail.
+     *
+     * @param lastContactMicros when the other site was last heard from, epoch microseconds; 0 for never
+     */
     public StateCommand.EpochChange fork(
             Epoch epoch,
             UUID newLineage,
@@ -279,7 +276,7 @@ public final class LogTail {
                 lastContactMicros);
     }
 
-    /** What the new lineage begins with: this tail, and the {@link #fork} off its end. */
+    /** Returns the seed of a new lineage: this tail's final state, and its {@link #fork}. */
     public SeedSnapshot seed(
             Epoch epoch,
             UUID newLineage,
@@ -311,7 +308,6 @@ public final class LogTail {
         return Objects.hash(lineage, appliedTerm, appliedIndex, lastTerm, lastIndex, joined);
     }
 
-    /** Which and how long; not what. */
     @Override
     public String toString() {
         return "Tail{"

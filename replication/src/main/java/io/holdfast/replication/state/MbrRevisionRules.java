@@ -34,7 +34,7 @@ final class MbrRevisionRules {
         this.next = next;
     }
 
-    /** Why the change must not be; empty when it may. */
+    /** Returns the refusal, if the change is not allowed. */
     Optional<CommandReply> refusal() {
         if (next.revision() != old.revision() + 1 || !next.epoch().equals(old.epoch())) {
             return refuse(
@@ -55,7 +55,7 @@ final class MbrRevisionRules {
                 .or(() -> next.leaving().filter(Site.DR::equals).flatMap(_ -> drIsNeeded()));
     }
 
-    /** A storage node goes only when no pool has it, and no device wishes for it. */
+    /** Refuses to remove a storage node that is in a pool, or that a device lists. */
     private Optional<CommandReply> poolNeedsNode() {
         Set<String> needed = new TreeSet<>();
         for (Resource pool : resources(Resource.Type.POOL)) {
@@ -115,7 +115,11 @@ final class MbrRevisionRules {
                         Code.CONFLICT, "Refused to change the sites: " + why + ".", advice));
     }
 
-    /** Changes the rest of the cluster state. @return the refusal, where the resource DB does not take that */
+    /**
+     * Applies the change to the rest of the cluster state.
+     *
+     * @return the refusal, if the resource DB rejects a resulting write
+     */
     Optional<CommandReply> apply(long now) {
         if (old.has(Site.DR) == next.has(Site.DR)) {
             return Optional.empty();
@@ -163,7 +167,7 @@ final class MbrRevisionRules {
         return rows;
     }
 
-    /** In the place of one of the same name; a new one has the same id on every node. */
+    /** Writes a resource, replacing any of the same name. A new one gets a deterministic id, equal on every node. */
     private CommandReply put(Function<UUID, Resource> row, long now) {
         Resource named = row.apply(next.cluster());
         String seed = next.epoch() + "/" + next.revision() + "/" + named.name();
@@ -177,7 +181,7 @@ final class MbrRevisionRules {
                 new StateCommand.PutResource(row.apply(id), StateCommand.ANY_VERSION), now);
     }
 
-    /** Nothing is at DR any more: no address leads there, and no piece is protected. */
+    /** Removes DR's addresses, catalog and pools, and marks all pieces as unprotected. */
     private void forgetDr(long now) {
         Stream.concat(
                         resources(Resource.Type.REPLICATION).stream(),
@@ -198,7 +202,7 @@ final class MbrRevisionRules {
                 all.jobs.keep(job.protectedAt(0));
             }
         }
-        for (ExpiredPiece e : keptByDr()) { // it was declared lost, and these with it
+        for (ExpiredPiece e : keptByDr()) { // DR was declared lost, and these pieces with it
             var piece =
                     new StateCommand.Expiring(
                             e.piece(), e.header(), e.client(), e.job(), "only site dr had it");

@@ -16,7 +16,7 @@ public final class NodeMoveRules {
     /**
      * A refused move.
      *
-     * @param why a clause
+     * @param why the reason, as a clause of a sentence
      * @param advice what to do next
      */
     public record Refusal(String why, String advice) {}
@@ -30,7 +30,7 @@ public final class NodeMoveRules {
                                 : refuse("the nodes of a cluster with a pool cannot move", KEEP));
     }
 
-    /** The part of that which an MBR can tell. */
+    /** Runs only the checks that need no more than the MBR. */
     public static Optional<Refusal> refusal(Mbr mbr, String node, String host) {
         if (mbr.node(node).isEmpty()) {
             return refuse("the MBR does not list it", "See: holdfast node list");

@@ -10,8 +10,7 @@ import org.pcollections.TreePMap;
 
 /**
  * An immutable sorted map whose {@link #with} and {@link #without} share all but O(log n) nodes with
- * the original: PCollections' {@link TreePMap}, without the mutators of {@link Map} that throw. So a reader keeps a state for as long as it likes
- * while the next ones are made.
+ * the original: PCollections' {@link TreePMap}, without the mutators of {@link Map} that throw. A reader can therefore keep a state while newer ones are built.
  *
  * @param <K> keys, sorted by their natural order
  * @param <V> values
@@ -25,7 +24,6 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
         this.map = map;
     }
 
-    /** The map without entries. */
     public static <K extends Comparable<? super K>, V> PersistentMap<K, V> empty() {
         return new PersistentMap<>(TreePMap.<K, V>empty());
     }
@@ -39,22 +37,18 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
         return new PersistentMap<>(TreePMap.fromSortedMap(sorted));
     }
 
-    /** How many entries there are. */
     public int size() {
         return map.size();
     }
 
-    /** Whether there is none. */
     public boolean isEmpty() {
         return map.isEmpty();
     }
 
-    /** The value of a key. */
     public Optional<V> get(K key) {
         return Optional.ofNullable(map.get(key));
     }
 
-    /** Whether there is a value for a key. */
     public boolean containsKey(K key) {
         return map.containsKey(key);
     }
@@ -64,7 +58,7 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
         return new PersistentMap<>(map.plus(key, value));
     }
 
-    /** This map without a key; the same map when it has none. */
+    /** Returns a copy without the key, or this map if the key is absent. */
     public PersistentMap<K, V> without(K key) {
         return containsKey(key) ? new PersistentMap<>(map.minus(key)) : this;
     }

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * dangling references, and no removal of a resource in use. Pure.
  *
  * <table>
- * <caption>Who names whom, by name</caption>
+ * <caption>References, by name</caption>
  * <tr><td>client</td><td>a domain key, a group, a catalog</td></tr>
  * <tr><td>group</td><td>a schedule, a policy, a device</td></tr>
  * <tr><td>alert</td><td>a group</td></tr>
@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * they have expired, and the MBR its default catalog. An open job needs its client: the keys of what it writes are there.
  */
 public final class ReferentialIntegrity {
-    /** In this column of a client, not in its info, stands the catalog's name. */
+    /** Denotes a client's catalog column, which is not a key of its info map. */
     private static final String CATALOG = "catalog";
 
     private record Naming(Resource.Type from, String key, Resource.Type to) {}
@@ -49,7 +49,7 @@ public final class ReferentialIntegrity {
                     new Naming(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
                     new Naming(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
 
-    /** Keys that say how long data stays, or lead there. */
+    /** The info keys that determine retention, directly or by reference. */
     private static final Set<String> RULING =
             Set.of(
                     "group",
@@ -60,7 +60,7 @@ public final class ReferentialIntegrity {
 
     private ReferentialIntegrity() {}
 
-    /** Why a policy cannot become another one: its lock would be shorter. Empty when it can. */
+    /** Describes the lock that a policy change would weaken; empty if the change is allowed. */
     public static Optional<String> unlocks(Resource old, Resource next) {
         if (old.type() != Resource.Type.POLICY) {
             return Optional.empty();
@@ -79,8 +79,8 @@ public final class ReferentialIntegrity {
     }
 
     /**
-     * Whether a key would lose something. Its slots are the only way into the backups of a client that is gone. A signed key comes
-     * from a change of passphrase, which the leader has verified.
+     * Whether a change would remove or alter a domain key's slots, the only access to the backups of a lost client. A signed
+     * key is exempt: it comes from a passphrase change, which the leader has verified.
      */
     static boolean replacesKey(Resource old, Resource next) {
         return old.type() == Resource.Type.DOMAIN_KEY
@@ -88,13 +88,12 @@ public final class ReferentialIntegrity {
                 && !next.info().entrySet().containsAll(old.info().entrySet());
     }
 
-    /** Whether one resource says something else of how long data stays than another does. */
     static boolean rulesOtherwise(Resource one, Resource other) {
         return RULING.stream()
                 .anyMatch(key -> !Objects.equals(one.info().get(key), other.info().get(key)));
     }
 
-    /** The same resources, each after those that it names. */
+    /** Sorts resources so that each follows those that it refers to. */
     public static List<Resource> inOrder(List<Resource> resources) {
         List<Resource> sorted = new ArrayList<>(resources);
         sorted.sort(
@@ -105,7 +104,7 @@ public final class ReferentialIntegrity {
         return sorted;
     }
 
-    /** What a resource names and the cluster state does not have, as a sentence's end; empty when all is there. */
+    /** Describes the first resource that is referred to but does not exist, if any. */
     static Optional<String> missing(ClusterState state, Resource resource) {
         return TABLE.stream()
                 .filter(n -> n.from() == resource.type())
@@ -125,7 +124,7 @@ public final class ReferentialIntegrity {
         return names;
     }
 
-    /** Whether a returned site has changed how long data stays, in a way that this state lacks. */
+    /** Whether a returned site has made a retention change that this state lacks. */
     public static boolean lacksRetentionChange(ClusterState state, DivergentResource item) {
         Optional<Resource> ours =
                 state.resource(item.id())
@@ -151,9 +150,9 @@ public final class ReferentialIntegrity {
     }
 
     /**
-     * Why a resource must keep its name, or stay at all; empty when nobody needs it.
+     * Returns why a resource cannot be renamed or deleted; empty if it is unused.
      *
-     * @param goes whether it is deleted, not only renamed
+     * @param deleting whether it is deleted, not only renamed
      */
     static Optional<String> needed(ClusterState state, Resource resource, boolean goes) {
         Optional<String> byName =
@@ -176,7 +175,7 @@ public final class ReferentialIntegrity {
             return Optional.of("it is the cluster's default catalog");
         }
         if (!goes && resource.type() != Resource.Type.CATALOG) {
-            return Optional.empty(); // pieces know their client and their device otherwise
+            return Optional.empty(); // pieces do not refer to their client or device by name
         }
         Optional<String> open =
                 resource.type() == Resource.Type.CLIENT
@@ -217,7 +216,7 @@ public final class ReferentialIntegrity {
                     .endpoint()
                     .equals(DeviceResource.of(device).storage());
         } catch (FormatException e) {
-            return false; // not written by a server of this kind: it never held a piece
+            return false; // not written by Holdfast, so the device never held a piece
         }
     }
 }

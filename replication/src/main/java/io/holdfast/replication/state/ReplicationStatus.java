@@ -5,12 +5,11 @@ import io.holdfast.standard.FormatException;
 /**
  * The status of replication to the other site.
  *
- * @param mode SYNC, or why not
- * @param sinceMicros leader's time of the change, epoch microseconds
- * @param lastProtectedIndex of this lineage, when the mode changed
+ * @param sinceMicros the leader's time when the mode changed, epoch microseconds
+ * @param lastProtectedIndex this lineage's protected index at that time
  */
 public record ReplicationStatus(Mode mode, long sinceMicros, long lastProtectedIndex) {
-    /** The modes. */
+    /** Whether writes currently reach the other site before they are acknowledged. */
     public enum Mode {
         /** Writes are acknowledged PROTECTED. */
         SYNC,

@@ -17,12 +17,12 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which pieces count when the cluster waits for replication. A compromised client can write more than the other site ever
- * accepts, so <b>a piece that a site never had is not awaited once its client is revoked</b>. Until then, waiters report
- * {@link #whose} it is. Such a piece is still kept, and replicated when possible. Immutable; for one state.
+ * Decides which pieces count when the cluster waits for replication. A compromised client can write more than the other site
+ * ever accepts, so <b>a piece that a site never had is not awaited once its client is revoked</b>. Until then, waiters name the
+ * client ({@link #describeClients}). Such a piece is still kept, and replicated when possible. Immutable; for one state.
  */
 public final class ReplicationWaitRules {
-    /** What ends the wait. */
+    /** Tells the operator how to end the wait. */
     public static final String ADVICE =
             "If a stolen client has written too much, revoke it, and nothing waits for its backups:"
                     + " holdfast client revoke NAME --reason stolen";
@@ -35,7 +35,7 @@ public final class ReplicationWaitRules {
 
     private final ClusterState state;
 
-    /** Until which second the agents of a client are revoked. */
+    /** By client, the epoch second up to which its agents are revoked. */
     private final Map<UUID, Long> until;
 
     /** Cheap: the revocations are read again only when they have changed. */
@@ -61,12 +61,12 @@ public final class ReplicationWaitRules {
         return until;
     }
 
-    /** The clients that were ever revoked: all pieces of others are waited for. */
+    /** Returns the clients that were ever revoked. All pieces of other clients are awaited. */
     public Set<UUID> revokedClients() {
         return Set.copyOf(until.keySet());
     }
 
-    /** Until which second since 1970 the agents of each of them are revoked. */
+    /** Returns, by client, the epoch second up to which its agents are revoked. */
     public Map<UUID, Long> revokedUntil() {
         return Map.copyOf(until);
     }
@@ -80,18 +80,18 @@ public final class ReplicationWaitRules {
         return micros / 1_000_000 <= until.getOrDefault(client, -1L);
     }
 
-    /** The same without a reference to the state, so that it can be kept under that state. */
+    /** Returns {@link #isRevokedSince} as a predicate that does not retain the state, and so can be cached. */
     BiPredicate<UUID, Long> revokedSince() {
         Map<UUID, Long> known = until;
         return (client, micros) -> isRevokedSince(known, client, micros);
     }
 
-    /** Whether the other site is to have the piece of a job that is not protected. */
+    /** Whether the cluster waits for an unprotected job's piece to reach the other site. */
     public boolean includes(JobRecord job) {
         return !isRevokedSince(job.client(), job.openedMicros());
     }
 
-    /** Whether a site is to have the piece of a row. */
+    /** Whether the cluster waits for a catalog row's piece to reach a site. */
     public boolean includes(CatalogRecord row, Site at) {
         if (!isRevokedSince(row.client(), row.backupTimeMicros())) {
             return true;
@@ -107,14 +107,14 @@ public final class ReplicationWaitRules {
     }
 
     /**
-     * Whether it is {@link #isLeftElsewhere} and the local site is asked about. Never the reverse: DR must have all that is shown
-     * DR_PROTECTED, so there such a piece loses its mark instead.
+     * Like {@link #isLeftElsewhere}, for the local site only. DR must have every DR_PROTECTED piece, so in the reverse case the
+     * piece loses that mark instead.
      */
     public boolean isLeftAtDr(CatalogRecord row, Site at) {
         return at == Site.LOCAL && isLeftElsewhere(row, at);
     }
 
-    /** Whether it is a revoked client's piece that went to the other site's store while that of this one was lost. */
+    /** Whether the row is a revoked client's piece that went to the other site's store while the store of {@code site} was lost. */
     public boolean isLeftElsewhere(CatalogRecord row, Site at) {
         long began = row.backupTimeMicros();
         return isRevokedSince(row.client(), began)
@@ -125,7 +125,7 @@ public final class ReplicationWaitRules {
                                 move.storage().equals(Identifier.parse(row.location()).endpoint()));
     }
 
-    /** Whose pieces these are, for display: the client with the oldest first. */
+    /** Describes how many of the pieces each client has, starting with the client that has the oldest. */
     public static String whose(List<CatalogRecord> rows) {
         Map<String, Integer> byClient = new LinkedHashMap<>();
         rows.stream()

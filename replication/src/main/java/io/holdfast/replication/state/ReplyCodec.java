@@ -12,13 +12,11 @@ public final class ReplyCodec {
     /**
      * A reply with its place in the log.
      *
-     * @param reply the state machine's answer
-     * @param index of the entry that was first answered so
-     * @param term of the entry that brought this answer
+     * @param index the index of the command's entry; for a repeated operation, of its first entry
+     * @param term the term of the entry that produced this reply
      */
     public record WriteReply(CommandReply reply, long index, long term) {}
 
-    /** The bytes of a reply. */
     public static ByteString bytes(WriteReply reply) {
         return StateValueCodec.reply(reply.reply()).toBuilder()
                 .setIndex(reply.index())

@@ -37,10 +37,10 @@ final class ResourceSection extends ClusterStateSection {
 
     private Addresses addresses = new Addresses();
 
-    /** The resources of each type that was asked for. States share it while no resource changes. */
+    /** A cache of the resources by type. States share it while no resource changes. */
     private Map<Resource.Type, StateList<VersionedResource>> lists = new ConcurrentHashMap<>();
 
-    /** The resolver's table of all states that have the same addresses. */
+    /** A lazily built address map, shared by all states with the same addresses. */
     private static final class Addresses {
         /** The types of resources that the table is made of. */
         static final Set<Resource.Type> TYPES =
@@ -53,7 +53,7 @@ final class ResourceSection extends ClusterStateSection {
             return known != null ? known : make(resources);
         }
 
-        /** Once: hundreds of threads may ask at the same moment, and each would read every client. */
+        /** Synchronized because hundreds of threads may ask at once, and each would parse every client. */
         private synchronized AddressMap make(ResourceSection resources) {
             AddressMap known = table;
             if (known == null) {
@@ -75,7 +75,7 @@ final class ResourceSection extends ClusterStateSection {
         super(all);
     }
 
-    /** Begins with the resources that were read from bytes. */
+    /** Initializes the section from deserialized resources. */
     void begin(
             PersistentMap<UUID, VersionedResource> resources, PersistentMap<String, UUID> named) {
         byId = resources;
@@ -83,7 +83,6 @@ final class ResourceSection extends ClusterStateSection {
         lists = new ConcurrentHashMap<>();
     }
 
-    /** What names are kept by. */
     static String key(Resource.Type type, String name) {
         return type.name() + '\u0000' + name;
     }
@@ -92,12 +91,12 @@ final class ResourceSection extends ClusterStateSection {
         return names.get(key(type, name)).flatMap(byId::get);
     }
 
-    /** By name. Made when they are first asked for, and kept while no resource of that type changes. */
+    /** Returns the resources of a type, sorted by name. Cached until one of them changes. */
     StateList<VersionedResource> ofType(Resource.Type type) {
         return lists.computeIfAbsent(type, _ -> new StateList<>(find(type, "")));
     }
 
-    /** Those of a type whose names begin so, by name. */
+    /** Returns the resources of a type whose names start with a prefix, sorted by name. */
     List<VersionedResource> find(Resource.Type type, String start) {
         List<VersionedResource> found = new ArrayList<>();
         String prefix = key(type, start);
@@ -116,7 +115,7 @@ final class ResourceSection extends ClusterStateSection {
         return addresses.of(this);
     }
 
-    /** As they stood just before an epoch began by force. */
+    /** Returns the resources as they were just before a forced failover. */
     Map<UUID, Resource> before(Epoch forced) {
         Map<UUID, Resource> then = new TreeMap<>();
         byId.values().forEach(r -> then.put(r.resource().id(), r.resource()));
@@ -136,7 +135,7 @@ final class ResourceSection extends ClusterStateSection {
         throw new IllegalArgumentException("Epoch " + forced + " did not begin by force");
     }
 
-    /** All but the resources, of which there are many. */
+    /** Writes everything except the resources, which are numerous and written separately. */
     @Override
     void write(State.Builder b) {
         replanned.forEach(
@@ -318,7 +317,6 @@ final class ResourceSection extends ClusterStateSection {
                 "Enrol anew whom it names; see: holdfast client enrol --help.");
     }
 
-    /** Forgets what was made of the resources of a type. */
     private void changes(Resource.Type written) {
         lists = new ConcurrentHashMap<>(lists);
         lists.remove(written);
@@ -327,7 +325,7 @@ final class ResourceSection extends ClusterStateSection {
         }
     }
 
-    /** Before the first write of a resource since the newest fork: it is the base of reports. */
+    /** Saves a resource's value before its first write since the newest fork, as the base for divergence reports. */
     private void keepBase(UUID id, Optional<VersionedResource> now) {
         if (!forks.isEmpty()) {
             List<FailoverBaseline> next = new ArrayList<>(forks);

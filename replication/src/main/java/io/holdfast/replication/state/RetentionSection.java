@@ -148,9 +148,8 @@ final class RetentionSection extends ClusterStateSection {
     }
 
     /**
-     * What is known of a piece once this command is done; empty when it changes nothing. What one site keeps
-     * ends there only by a command that says so of both sites: one that has only seen the other end of it
-     * rests on proof that this site keeps it, and does not know that it is the last copy.
+     * Returns the piece's expiry after this command; empty if unchanged. The last copy expires only by a command for both
+     * sites: a one-site command assumes that the other site still keeps the piece.
      */
     private Optional<ExpiredPiece> changed(
             StateCommand.Expire c, StateCommand.Expiring one, long now) {
@@ -290,7 +289,7 @@ final class RetentionSection extends ClusterStateSection {
             }
             if (keeper.isPresent()) {
                 kept++;
-                // A job that is forgotten was protected before.
+                // A dropped job was protected before it was dropped.
                 if (one.job().isEmpty()
                         || one.job()
                                 .flatMap(all.jobs.byId::get)

@@ -138,7 +138,7 @@ final class SeedSnapshotSection extends ClusterStateSection {
         all.take(planted);
         seeding = null;
         all.returns.uploads = PersistentMap.empty();
-        // Indexes of the parent mean nothing here: what it did is as old as this entry.
+        // The parent's log indexes mean nothing here, so its cached replies get this entry's index.
         all.journal.operations = PersistentMap.empty();
         all.journal.operationOrder = PersistentMap.empty();
         planted.sections()
@@ -149,7 +149,7 @@ final class SeedSnapshotSection extends ClusterStateSection {
                 e -> all.journal.remember(e.getKey(), e.getValue().index(), e.getValue().reply()));
         all.site.repl = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, now, 0);
         if (!completes && planted.isSeeded()) {
-            all.site.forcedMicros = planted.hasOneSite() ? 0 : now; // nobody will return
+            all.site.forcedMicros = planted.hasOneSite() ? 0 : now; // one site: nothing to reconcile
             List<FailoverBaseline> more = new ArrayList<>(all.resources.forks);
             more.add(new FailoverBaseline(change.epoch(), PersistentMap.empty()));
             all.resources.forks = List.copyOf(more);

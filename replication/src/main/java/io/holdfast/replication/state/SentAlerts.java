@@ -8,8 +8,8 @@ import java.util.TreeMap;
 /**
  * The notifications that the recipients of one alert have been sent.
  *
- * @param messages how many they were sent
- * @param epoch the newest that they know of, or in which the alert was made
+ * @param messages the number of messages sent
+ * @param epoch the newest epoch reported to them, or that in which the alert was created
  * @param open the problems reported as open, by key, with the notification time in epoch microseconds
  */
 public record SentAlerts(long messages, Epoch epoch, Map<String, Long> open) {
@@ -21,7 +21,7 @@ public record SentAlerts(long messages, Epoch epoch, Map<String, Long> open) {
         open = Collections.unmodifiableSortedMap(new TreeMap<>(open));
     }
 
-    /** After a message. Taking the same one twice running changes nothing. */
+    /** Returns the state after a message was sent. Idempotent. */
     public SentAlerts after(StateCommand.AlertTold told, long nowMicros) {
         Map<String, Long> next = new TreeMap<>(open);
         told.begun().forEach(key -> next.putIfAbsent(key, nowMicros));

@@ -182,7 +182,7 @@ final class SiteSection extends ClusterStateSection {
         return new Done(0);
     }
 
-    /** The other site is there again: nothing goes on without it. */
+    /** Sets the replication status. SYNC ends a forced failover, and SYNC or CATCHUP reinstates an abandoned site. */
     CommandReply changeReplication(StateCommand.ReplStateChange c, long now) {
         if (repl.mode() != c.state().mode()) {
             all.tell(new StateChangeEvent.ReplicationChanged(repl, c.state()));
@@ -242,7 +242,7 @@ final class SiteSection extends ClusterStateSection {
         if (draining == null && epoch.n() > 0 && c.epoch().site() != epoch.site()) {
             forcedMicros = now;
         }
-        // In the same lineage (P3) a change that was not drained for loses what is at risk.
+        // Within one lineage (profile p3), an undrained epoch change may lose the jobs at risk.
         if (same && (draining == null || !all.view().atRisk().isEmpty())) {
             interrupt(c.epoch(), now);
         }
@@ -250,10 +250,7 @@ final class SiteSection extends ClusterStateSection {
         return new Done(0);
     }
 
-    /**
-     * Whoever drained may have lost the lead since, and another given that up and opened jobs: the last word on whether everything
-     * is across is the cluster state's.
-     */
+    /** Checked again here because the draining leader may have been replaced by one that aborted the drain and opened jobs. */
     private boolean isDrainedFor(Site target) {
         PendingSwitchover drain = draining;
         return drain != null
@@ -262,7 +259,7 @@ final class SiteSection extends ClusterStateSection {
                 && all.view().awaitedPieces().isEmpty();
     }
 
-    /** What is at risk goes into the loss ledger, and jobs that were open end. */
+    /** Puts the jobs at risk into the loss ledger, and cancels open jobs. */
     void interrupt(Epoch by, long now) {
         loss =
                 all.view().atRisk().stream()
@@ -271,7 +268,7 @@ final class SiteSection extends ClusterStateSection {
         all.jobs.endOpen(by, now);
     }
 
-    /** Begins an epoch; {@code completes}: it began in the drained parent already. */
+    /** @param completesSwitchover whether the epoch already began in the drained parent lineage */
     void beginEpoch(StateCommand.EpochChange c, long now, boolean completes) {
         List<EpochRecord> history =
                 new ArrayList<>(completes ? epochs.subList(0, epochs.size() - 1) : epochs);
@@ -319,7 +316,7 @@ final class SiteSection extends ClusterStateSection {
                             c.target(), now, c.reason(), c.operator(), c.limitMillis());
             note(now, c.operator(), "switchover begins: " + c.reason(), c.target().word());
         } else if (c.limitMillis() > 0) {
-            // Somebody prepares it anew, and has all of its time.
+            // A repeated prepare restarts the time limit.
             draining =
                     new PendingSwitchover(
                             c.target(), now, c.reason(), c.operator(), c.limitMillis());
@@ -372,7 +369,7 @@ final class SiteSection extends ClusterStateSection {
         return new Done(0);
     }
 
-    /** Nothing comes in that the other site would lack. */
+    /** Refuses new work during a switchover, since the other site would lack it. */
     Optional<CommandReply> whileDraining(String what) {
         PendingSwitchover drain = draining;
         if (drain == null) {

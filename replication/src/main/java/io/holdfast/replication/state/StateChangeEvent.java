@@ -5,10 +5,10 @@ import java.util.Optional;
 
 /** A change that a log entry has made to the cluster state. Listeners use these events instead of comparing states. */
 public sealed interface StateChangeEvent {
-    /** A resource is new, or another version of it. */
+    /** A resource was created or updated. */
     record ResourceWritten(Optional<Resource> before, Resource now) implements StateChangeEvent {}
 
-    /** A resource is gone. */
+    /** A resource was deleted. */
     record ResourceRemoved(Resource was) implements StateChangeEvent {}
 
     /** A job started, ended, was resumed, or changed its protection level. */

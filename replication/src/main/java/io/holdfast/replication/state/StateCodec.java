@@ -58,12 +58,16 @@ final class StateCodec {
             writeMany(s, written, Integer.MAX_VALUE, out);
             out.flush();
         } catch (IOException e) {
-            throw new UncheckedIOException("memory is no disk", e);
+            throw new UncheckedIOException("in-memory I/O failed", e);
         }
         return bytes.toByteString();
     }
 
-    /** Writes those of the many that have their place after one field and before another. @return {@code to} */
+    /**
+     * Writes the large collections whose field numbers lie between {@code from} and {@code to}.
+     *
+     * @return {@code to}
+     */
     private static int writeMany(StateSections s, int from, int to, CodedOutputStream out)
             throws IOException {
         if (from < State.RESOURCES_FIELD_NUMBER && State.RESOURCES_FIELD_NUMBER < to) {
@@ -115,14 +119,18 @@ final class StateCodec {
         } catch (InvalidProtocolBufferException e) {
             throw damaged("state", e);
         } catch (IOException e) {
-            throw new UncheckedIOException("memory is no disk", e);
+            throw new UncheckedIOException("in-memory I/O failed", e);
         }
         requireVersion("a state", few.getVersion(), ClusterState.VERSION);
         s.read(few);
         return new ClusterState(s);
     }
 
-    /** Puts what there is much of into the sections. @return the rest, as a message */
+    /**
+     * Reads the large collections into the sections.
+     *
+     * @return a message with the remaining fields
+     */
     private static State many(ByteString bytes, StateSections s) throws IOException {
         SortedMap<UUID, VersionedResource> resources = new TreeMap<>();
         SortedMap<String, UUID> names = new TreeMap<>();

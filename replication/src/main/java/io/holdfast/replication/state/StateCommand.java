@@ -48,7 +48,7 @@ public sealed interface StateCommand {
      * @param kind {@code backup}, {@code restore}, ...
      * @param client the client resource
      * @param level {@code full}, {@code incremental}, or empty
-     * @param continues the job, CHECKPOINTED, that this one goes on with. Refused when another one does
+     * @param continues the CHECKPOINTED job that this one resumes; refused if it was already resumed
      */
     record JobOpened(Job job, String kind, UUID client, String level, Optional<UUID> continues)
             implements StateCommand {
@@ -68,14 +68,12 @@ public sealed interface StateCommand {
             String message,
             Optional<StorePosition> stored)
             implements StateCommand {
-        /** Refuses OPEN, which is no end. */
         public JobEnded {
             if (state == JobState.OPEN) {
                 throw new FormatException("job's end", state.name(), 0, "any state but OPEN");
             }
         }
 
-        /** The same end with another state and message. */
         public JobEnded with(JobState otherState, String otherMessage) {
             return new JobEnded(job, otherState, row, pieceHeader, totals, otherMessage, stored);
         }
@@ -96,21 +94,19 @@ public sealed interface StateCommand {
     record ReplStateChange(ReplicationStatus state) implements StateCommand {}
 
     /**
-     * A new epoch begins. The first command of a cluster, the last but one of a drained lineage,
-     * and part of every {@link SeedEnd}.
+     * Begins a new epoch. This is the first command of a cluster, the last but one of a drained lineage, and part of every
+     * {@link SeedEnd}. For the first epoch, the parent and fork components are empty or 0.
      *
-     * @param epoch higher than every one before
-     * @param lineage the Raft group that will hold it
-     * @param parentLineage where its state came from; empty for the first
-     * @param forkTerm term of the last entry taken over; 0 for the first
-     * @param forkIndex index of the last entry taken over, in the parent; 0 for the first
-     * @param forkHash SHA-256 of the state at the fork; empty for the first
-     * @param kind how it comes about
-     * @param coordinator member that promotes its site; empty text where the lineage begins with this change
-     * @param reason why, in an operator's words; nothing is read out of them
-     * @param operator who
-     * @param lastContactMicros of a forced one: when the coordinator had heard of the lost site last, epoch
-     *     microseconds; 0 where it had not since its start, and for any other
+     * @param epoch higher than all earlier ones
+     * @param lineage the Raft group of the new epoch
+     * @param parentLineage the lineage from which the state came
+     * @param forkTerm the term of the last entry taken over
+     * @param forkIndex the index of that entry in the parent
+     * @param forkHash the SHA-256 of the state at the fork
+     * @param coordinator the member that promotes its site; empty if the lineage begins with this change
+     * @param reason free text, never parsed
+     * @param lastContactMicros for a forced change, when the coordinator last heard from the lost site, epoch microseconds; 0
+     *     if it has not since it started, and for other kinds
      */
     record EpochChange(
             Epoch epoch,
@@ -125,7 +121,7 @@ public sealed interface StateCommand {
             String operator,
             long lastContactMicros)
             implements StateCommand {
-        /** One that begins a lineage, and for which no site's last sign of life counts. */
+        /** Creates a change that begins a lineage, without a coordinator or last contact time. */
         public EpochChange(
                 Epoch epoch,
                 UUID lineage,
@@ -177,9 +173,9 @@ public sealed interface StateCommand {
     record SwitchAbort(String reason) implements StateCommand {}
 
     /**
-     * The clients that have no stand-in or are retired, all of them, and whether each is backed up in this epoch.
+     * Replaces the set of clients that have no stand-in or are retired.
      *
-     * @param clients client resource to the reason why it is not backed up, or to {@link #SURVIVOR}
+     * @param clients maps each client to the reason why it is not backed up in this epoch, or to {@link #SURVIVOR}
      */
     record SetSuspended(Map<UUID, String> clients) implements StateCommand {
         /** No reason: the client's own agent answers DR. Release 0.2 stores this like any reason, and ignores it. */
@@ -197,12 +193,11 @@ public sealed interface StateCommand {
     /**
      * Appends events to the {@link AuditChain}, skipping duplicates. The first of these commands begins the chain.
      *
-     * @param node that hands them in
-     * @param deeds at most {@link #MAX_DEEDS}
-     * @param carried whether they are of a chain that a fork left behind; otherwise they must be this node's own
+     * @param node the submitting node
+     * @param deeds at most {@link #MAX_DEEDS} events
+     * @param carried whether they come from the chain of a divergent lineage; otherwise they must be this node's own
      */
     record DeedsNoted(String node, List<NotedDeed> deeds, boolean carried) implements StateCommand {
-        /** Copies and checks the list. */
         public DeedsNoted {
             deeds = List.copyOf(deeds);
             if (deeds.size() > MAX_DEEDS
@@ -218,49 +213,46 @@ public sealed interface StateCommand {
         }
     }
 
-    /** Events in one {@link DeedsNoted}: the longest ones fit into a request of 1 MiB. */
+    /** The maximum number of events in one {@link DeedsNoted}, chosen so that the longest ones fit into a request of 1 MiB. */
     int MAX_DEEDS = 64;
 
     /**
-     * A seed of a new lineage follows. Begins again when a seed was not finished.
+     * Starts the upload of a new lineage's seed, discarding an unfinished one.
      *
-     * @param seed its id
-     * @param totalBytes of the state
-     * @param sha256 of the state's bytes
+     * @param totalBytes the size of the serialized state
+     * @param sha256 its hash
      */
     record SeedBegin(UUID seed, long totalBytes, ByteString sha256) implements StateCommand {}
 
     /**
-     * A piece of the seed.
+     * One part of a seed.
      *
-     * @param sequence from 0; a repeated one is harmless
+     * @param sequence counts from 0; a repeated part is ignored
      * @param data at most {@link #MAX_SEED_CHUNK} bytes
      */
     record SeedChunk(UUID seed, int sequence, ByteString data) implements StateCommand {}
 
-    /** All pieces are there: verified, they become the state, in a new epoch, in one step. */
+    /** Verifies the uploaded seed, and atomically installs it as the state in a new epoch. */
     record SeedEnd(UUID seed, EpochChange change) implements StateCommand {}
 
     /**
-     * A returned member hands over its {@link DivergenceReport}; begins again when it was not finished.
+     * Starts the upload of a returned member's {@link DivergenceReport}, discarding its unfinished one.
      *
-     * @param member its node
-     * @param report an id of this report
-     * @param totalBytes of the report
-     * @param sha256 of the report's bytes
+     * @param totalBytes the size of the serialized report
+     * @param sha256 its hash
      */
     record ReportBegin(String member, UUID report, long totalBytes, ByteString sha256)
             implements StateCommand {}
 
     /**
-     * A piece of a report.
+     * One part of a divergence report.
      *
-     * @param sequence from 0; a repeated one is harmless
+     * @param sequence counts from 0; a repeated part is ignored
      * @param data at most {@link #MAX_SEED_CHUNK} bytes
      */
     record ReportChunk(UUID report, int sequence, ByteString data) implements StateCommand {}
 
-    /** All pieces of a report are there: verified, it is kept. */
+    /** Verifies and stores an uploaded divergence report. */
     record ReportEnd(UUID report) implements StateCommand {}
 
     /**
@@ -280,43 +272,39 @@ public sealed interface StateCommand {
     record StorageFailover(
             Endpoint storage, Site servedAt, List<UUID> lost, String who, String reason)
             implements StateCommand {
-        /** Copies the list. */
         public StorageFailover {
             lost = List.copyOf(lost);
         }
     }
 
     /**
-     * A storage is whole again and takes over.
+     * Returns a repaired storage to service.
      *
-     * @param storage logical address of the storage
-     * @param found of the jobs that were thought lost, those whose pieces are there after all
+     * @param storage the logical address of the storage
+     * @param found the jobs that were thought lost, but whose pieces exist
      */
     record StorageFailback(Endpoint storage, List<UUID> found, String who) implements StateCommand {
-        /** Copies the list. */
         public StorageFailback {
             found = List.copyOf(found);
         }
     }
 
     /**
-     * Data pieces expire, all or none: refused when a hold names one, or when one is to expire at one site
-     * and is not DR_PROTECTED. A piece that has expired there before is passed over; one that had expired
-     * at the other site alone has then expired at both.
+     * Expires data pieces. Atomic: refused if one is under a hold, or is to expire at one site without being DR_PROTECTED.
+     * Pieces that have already expired at both sites are skipped.
      *
      * @param pieces at most {@link #MAX_EXPIRING}
      * @param who the operator, or {@code retention}
-     * @param onlyAt the one site where they expire, while the other keeps them; empty: both. Changes nothing
-     *     of a piece that has expired at a site already
+     * @param onlyAt the site where they expire while the other keeps them; empty for both sites. If present, pieces that have
+     *     already expired at either site are skipped
      */
     record Expire(List<Expiring> pieces, String who, Optional<Site> onlyAt)
             implements StateCommand {
-        /** They expire at both sites. */
+        /** Expires the pieces at both sites. */
         public Expire(List<Expiring> pieces, String who) {
             this(pieces, who, Optional.empty());
         }
 
-        /** Copies the list, and refuses the witness, which keeps nothing. */
         public Expire {
             pieces = List.copyOf(pieces);
             ExpiredPiece.requireStore(onlyAt);
@@ -330,17 +318,15 @@ public sealed interface StateCommand {
     /**
      * One expiring piece.
      *
-     * @param piece its identity
-     * @param header id of its PIECE frame
-     * @param client whose it is; all zeros when nobody knows
-     * @param job that made it; empty when nobody knows
-     * @param reason why, for display
+     * @param header the id of its PIECE frame
+     * @param client all zeros if unknown
+     * @param job the job that made it; empty if unknown
+     * @param reason for display
      */
     record Expiring(UUID piece, ChunkId header, UUID client, Optional<UUID> job, String reason) {}
 
-    /** These expired pieces are gone from both sites: nothing needs to remember them here. */
+    /** Drops the expiry entries of pieces that are gone from both sites. */
     record ExpirySettled(List<UUID> pieces) implements StateCommand {
-        /** Copies the list. */
         public ExpirySettled {
             pieces = List.copyOf(pieces);
         }
@@ -357,7 +343,6 @@ public sealed interface StateCommand {
     record EndLater(
             List<Expiring> pieces, Optional<UUID> hold, long dueMicros, String who, String reason)
             implements StateCommand {
-        /** Copies the list. */
         public EndLater {
             pieces = List.copyOf(pieces);
             if (pieces.size() > MAX_EXPIRING) {
@@ -369,23 +354,15 @@ public sealed interface StateCommand {
 
     /** Cancels pending expiries and hold releases. Atomic: refused if one is not pending. */
     record TakeBack(List<UUID> ids, String who, String reason) implements StateCommand {
-        /** Copies the list. */
         public TakeBack {
             ids = List.copyOf(ids);
         }
     }
 
-    /**
-     * A legal hold begins. Refused when the piece has expired.
-     *
-     * @param hold its id
-     * @param piece the data piece that it names
-     * @param client all pieces of this client; exactly one of the two is there
-     */
+    /** Adds a {@link LegalHold} on either one piece or all pieces of a client. Refused if the piece has expired. */
     record HoldAdd(
             UUID hold, Optional<UUID> piece, Optional<UUID> client, String who, String reason)
             implements StateCommand {
-        /** Checks that it names one thing. */
         public HoldAdd {
             LegalHold.requireOne(hold, piece, client);
         }
@@ -399,7 +376,6 @@ public sealed interface StateCommand {
      */
     record AlertTold(UUID alert, long messages, Epoch epoch, List<String> begun, List<String> ended)
             implements StateCommand {
-        /** Copies the lists. */
         public AlertTold {
             begun = List.copyOf(begun);
             ended = List.copyOf(ended);
@@ -409,14 +385,13 @@ public sealed interface StateCommand {
     /** A legal hold ends. */
     record HoldRelease(UUID hold, String who, String reason) implements StateCommand {}
 
-    /** A leader takes the lease to order work of a site's store; what was in progress there is over. */
+    /** Takes the garbage collection lease on a site's store, ending any unfinished run there. */
     record GcBegin(UUID run, Endpoint storage, Site site, GcRun.Work work, String node)
             implements StateCommand {}
 
-    /** The work has ended. See {@link GcRun}. */
+    /** Records the outcome of a {@link GcRun}. */
     record GcEnd(UUID run, String outcome, List<String> reasons, long frames, long bytes)
             implements StateCommand {
-        /** Copies the list. */
         public GcEnd {
             reasons = List.copyOf(reasons);
         }
@@ -426,14 +401,13 @@ public sealed interface StateCommand {
     record AbandonSite(Site site, String who, String reason) implements StateCommand {}
 
     /**
-     * Whether the passive site may take over without an operator, where there is a witness (P3).
+     * Sets whether the passive site may take over without an operator, in a cluster with a witness.
      *
-     * @param requires what must be there before it does ({@code auto-failover-requires}); empty: as before
+     * @param requires the precondition for that ({@code auto-failover-requires}); empty leaves it unchanged
      */
     record SetAutoFailover(
             boolean on, Optional<FailoverProfile.Requires> requires, String who, String reason)
             implements StateCommand {
-        /** For the auditor. */
         String text() {
             return "automatic failover "
                     + (on ? "on" : "off")
@@ -446,9 +420,9 @@ public sealed interface StateCommand {
     /** Sets the policy for writes that cannot be PROTECTED. See {@link ClusterState#bindingPolicy}. */
     record SetAckPolicy(AckPolicy policy, String who, String reason) implements StateCommand {}
 
-    /** Data pieces in one {@link Expire}. */
+    /** The maximum number of pieces in one {@link Expire} or {@link EndLater}. */
     int MAX_EXPIRING = 1_000;
 
-    /** The largest piece of a seed or a report: 1 MiB. */
+    /** The maximum size of one part of a seed or a report. */
     int MAX_SEED_CHUNK = 1 << 20;
 }

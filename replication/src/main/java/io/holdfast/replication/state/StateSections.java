@@ -22,7 +22,7 @@ final class StateSections {
 
     private final List<StateChangeEvent> events = new ArrayList<>();
 
-    /** Whether a command that is refused has changed something nevertheless. */
+    /** Set by a command whose changes must be kept even though it is refused. */
     boolean keepsOnRefusal;
 
     StateSections() {
@@ -49,17 +49,16 @@ final class StateSections {
         journal = ClusterStateSection.copy(before.journal, this);
     }
 
-    /** A section has changed something. */
     void tell(StateChangeEvent event) {
         events.add(event);
     }
 
-    /** What has changed since this was copied, in its order. */
+    /** Returns the changes since this copy was made, in order. */
     List<StateChangeEvent> events() {
         return List.copyOf(events);
     }
 
-    /** Becomes what another state is. */
+    /** Replaces all sections with copies of another state's. */
     void take(ClusterState other) {
         StateSections theirs = new StateSections(other.sections());
         all(theirs).forEach(part -> part.all = this);
@@ -87,7 +86,7 @@ final class StateSections {
                 s.journal);
     }
 
-    /** As far as it is made; not to be kept. */
+    /** Returns a view of the state under construction, which callers must not retain. */
     ClusterState view() {
         return new ClusterState(this);
     }

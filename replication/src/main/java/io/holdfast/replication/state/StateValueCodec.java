@@ -47,7 +47,7 @@ final class StateValueCodec {
                 : Optional.of(FailoverProfile.Requires.ofWord(word));
     }
 
-    // ------------------------------------------------------------------ small things
+    // Basic values
 
     static ByteString uuid(UUID id) {
         return ByteString.copyFrom(
@@ -69,7 +69,6 @@ final class StateValueCodec {
         return bytes.isEmpty() ? Optional.empty() : Optional.of(uuid(bytes));
     }
 
-    /** A site of this word; empty when there is none. */
     static Optional<Site> optionalSite(String word) {
         return word.isEmpty() ? Optional.empty() : Optional.of(Site.ofWord(word));
     }
@@ -116,7 +115,7 @@ final class StateValueCodec {
 
     private static Map<String, String> texts(List<Text> texts) {
         Map<String, String> map = new TreeMap<>();
-        // The keys are a few words, the same in every resource.
+        // Interned, because every resource repeats the same few keys.
         texts.forEach(t -> map.put(t.getKey().intern(), t.getValue()));
         return map;
     }
@@ -131,7 +130,7 @@ final class StateValueCodec {
         return new FormatException(what, String.valueOf(e.getMessage()), 0, "cluster.proto");
     }
 
-    // ------------------------------------------------------------------ changes of epoch
+    // Epoch changes
 
     static io.holdfast.replication.proto.cluster.v1.EpochChange epochChange(
             StateCommand.EpochChange c) {
@@ -184,7 +183,7 @@ final class StateValueCodec {
         };
     }
 
-    // ------------------------------------------------------------------ values of the standard
+    // Values of the standard
 
     static io.holdfast.replication.proto.cluster.v1.Mbr mbr(Mbr mbr) {
         var b =
@@ -374,7 +373,7 @@ final class StateValueCodec {
                 texts(p.getOptionalList()));
     }
 
-    // ------------------------------------------------------------------ jobs
+    // Jobs
 
     static Optional<ChunkId> chunkId(ByteString bytes) {
         return bytes.isEmpty() ? Optional.empty() : Optional.of(ChunkId.of(bytes.toByteArray()));
@@ -464,7 +463,7 @@ final class StateValueCodec {
                 optionalUuid(p.getContinuedBy()));
     }
 
-    // ------------------------------------------------------------------ the end of data pieces
+    // Expiry
 
     static io.holdfast.replication.proto.cluster.v1.Expiring expiring(StateCommand.Expiring one) {
         return io.holdfast.replication.proto.cluster.v1.Expiring.newBuilder()
@@ -485,7 +484,7 @@ final class StateValueCodec {
                 one.getReason());
     }
 
-    // ------------------------------------------------------------------ forks and audit
+    // Forks and audit
 
     static FailoverBaseline fork(Fork p) {
         PersistentMap<UUID, Optional<VersionedResource>> base = PersistentMap.empty();
@@ -517,7 +516,7 @@ final class StateValueCodec {
                 a.getTimeMicros(), epoch(a.getEpoch()), a.getWho(), a.getWhat(), a.getSubject());
     }
 
-    // ------------------------------------------------------------------ replies
+    // Replies
 
     static Reply reply(CommandReply reply) {
         var b = Reply.newBuilder();
@@ -556,7 +555,7 @@ final class StateValueCodec {
         throw new FormatException("refusal", word, 0, "STALE_EPOCH, NAME_TAKEN, ...");
     }
 
-    // ------------------------------------------------------------------ state
+    // Suspensions
 
     static List<io.holdfast.replication.proto.cluster.v1.Suspension> suspensions(
             Map<UUID, String> clients) {

@@ -15,7 +15,7 @@ import java.util.UUID;
 
 /** The state of storage services that were lost while their site stayed up. */
 final class StorageFailoverSection extends ClusterStateSection {
-    /** By address, the healed ones among them. */
+    /** Includes the storages that have since been repaired. */
     PersistentMap<String, FailedOverStorage> moves = PersistentMap.empty();
 
     StorageFailoverSection(StateSections all) {

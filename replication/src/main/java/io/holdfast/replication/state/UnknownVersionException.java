@@ -5,7 +5,6 @@ package io.holdfast.replication.state;
  * skipped an entry would hold another state than its peers, so it stops instead.
  */
 public final class UnknownVersionException extends RuntimeException {
-    /** Tells what was met. */
     public UnknownVersionException(String what, String met, String known) {
         super(
                 "Cannot read "

@@ -19,7 +19,7 @@ public record VersionedResource(
         this(resource, version, ruledMicros, new DerivedValueCache());
     }
 
-    /** As it was made. */
+    /** Creates a version whose retention settings have never changed. */
     public VersionedResource(Resource resource, long version) {
         this(resource, version, 0);
     }
@@ -27,7 +27,7 @@ public record VersionedResource(
     private static final DerivedValueCache.Key<ClientResource> CLIENTS =
             new DerivedValueCache.Key<>();
 
-    /** What a client's resource says. Each version is read once: its addresses and rules take long to check. */
+    /** Parses the resource as a client. Cached per version, because its addresses and rules are slow to validate. */
     public ClientResource asClient() {
         return derived.get(CLIENTS, () -> ClientResource.of(resource));
     }
