@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
 
 /**
  * The frames that a walk found referenced but missing, each stored as an eight-byte hash that clients cannot predict. Holds at most
- * {@value #MOST}. Not thread-safe.
+ * {@link #MOST}. Not thread-safe.
  *
  * <p>A client controls its manifest and how many sessions read it. So a process builds at most two sets at a time (one per client),
  * and first evicts the largest others until half as many entries remain. Evicted sets are recomputed on demand.
@@ -30,7 +30,7 @@ final class AbsentFrameSet {
     private final FrameSet parents;
     private final int most;
 
-    /** @param parents each of them that has children is read, when the first question comes */
+    /** @param parents the frames whose children are checked; read on the first lookup */
     AbsentFrameSet(ClientVisibleFrames.Frames frames, FrameSet parents) {
         this(frames, parents, MOST);
     }
@@ -95,7 +95,7 @@ final class AbsentFrameSet {
                     }
                 }
             } catch (StoreException.Corrupt | StoreException.Missing e) {
-                // Whoever reads that node is told so.
+                // The damage is reported when the node itself is read.
             }
         }
         long[] hashes = found.build().toArray();

@@ -12,7 +12,7 @@ import org.bouncycastle.crypto.params.Argon2Parameters;
 
 /** Argon2id by Bouncy Castle: the one class here that needs it, loaded only for passphrases. */
 public final class Argon2id {
-    /** Room for one passphrase, and something cheaper beside it. */
+    /** Enough for one derivation at the default cost and a cheaper one in parallel. */
     private static final int ROOM_KIB = 96 << 10;
 
     private static final Semaphore ROOM = new Semaphore(ROOM_KIB, true);
@@ -20,7 +20,7 @@ public final class Argon2id {
     private Argon2id() {}
 
     /**
-     * What a guess costs.
+     * The cost parameters of one derivation.
      *
      * @param memoryKib 8 per lane to 256 MiB
      * @param iterations 1 to 16
@@ -33,7 +33,6 @@ public final class Argon2id {
         /** For a random master secret, which cannot be guessed. */
         public static final Cost MINIMAL = new Cost(8, 1, 1);
 
-        /** Checks the bounds. */
         public Cost {
             if (lanes < 1
                     || lanes > 16
@@ -51,10 +50,10 @@ public final class Argon2id {
     }
 
     /**
-     * A key of {@code bytes} bytes. The caller wipes the passphrase and the key. Callers take turns, so that many at once
-     * cannot exhaust the heap of a server.
+     * Derives a key of {@code keyBytes} bytes. The caller wipes the passphrase and the key. Blocks while the memory budget is
+     * in use, so that concurrent calls cannot exhaust the heap.
      *
-     * @throws FormatException when it costs more than usual, and more than a third of the heap
+     * @throws FormatException if the memory cost exceeds both the budget and a third of the heap
      */
     public static byte[] derive(char[] passphrase, byte[] salt, Cost cost, int bytes) {
         long mostKib = Math.max(ROOM_KIB, Runtime.getRuntime().maxMemory() / 3 / 1024);

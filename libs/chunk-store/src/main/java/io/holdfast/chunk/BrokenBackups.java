@@ -10,17 +10,17 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Names backups that lack frames, and the commands that give them up. An expiry takes effect after a week, so all are named at
- * once. Not thread-safe.
+ * Describes backups with missing frames, and the commands that expire them. An expiry takes a week to take effect, so all are
+ * listed at once. Not thread-safe.
  */
 public final class BrokenBackups {
-    /** The longest message that holds {@link #which} and {@link #remedy}; who passes one on must not cut it below this. */
+    /** The maximum length of a message with {@link #summary} and {@link #remedy}. Callers must not truncate it further. */
     public static final int MAX_CHARS = 2_000;
 
     private static final int MOST_IDS = 30;
     private static final int MOST_OTHERS = 2;
 
-    /** What it takes to give a backup up. */
+    /** Determines how, and whether, a backup can be expired. */
     public enum Kind {
         LISTED,
         /** No catalog has it, so {@code expire} does not know its id. */
@@ -33,7 +33,6 @@ public final class BrokenBackups {
 
     private final Map<UUID, Broken> all = new LinkedHashMap<>();
 
-    /** Adds a backup, once. */
     public void add(CatalogRecord backup, Kind kind) {
         all.putIfAbsent(backup.piece(), new Broken(backup, kind));
     }
@@ -42,7 +41,7 @@ public final class BrokenBackups {
         return all.isEmpty();
     }
 
-    /** The first of them with its client, and their number. Not for none. */
+    /** Returns the number of backups and names the first with its client. Requires at least one backup. */
     public String which() {
         CatalogRecord first = all.values().iterator().next().row;
         return (all.size() > 1 ? all.size() + " backups, first of backup " : "backup ")
@@ -51,7 +50,7 @@ public final class BrokenBackups {
                 + first.clientName();
     }
 
-    /** Sentences with the commands to type; the last has no full stop. */
+    /** Returns instructions for expiring the backups, without a final full stop. */
     public String remedy() {
         List<String> sentences = new ArrayList<>();
         List<String> locked = of(Kind.LOCKED, CatalogRecord::clientName);

@@ -9,7 +9,6 @@ import java.util.HexFormat;
  * Compared as unsigned bytes.
  */
 public final class ChunkId implements Comparable<ChunkId> {
-    /** Bytes of an id. */
     public static final int BYTES = 32;
 
     private final byte[] bytes;
@@ -18,12 +17,12 @@ public final class ChunkId implements Comparable<ChunkId> {
         this.bytes = bytes;
     }
 
-    /** An id of 32 bytes, copied. @throws FormatException for another length */
+    /** @throws FormatException unless there are exactly 32 bytes */
     public static ChunkId of(byte[] bytes) {
         return of(bytes, 0, bytes.length);
     }
 
-    /** An id of a range of 32 bytes, copied. @throws FormatException for another length */
+    /** @throws FormatException unless {@code length} is 32 */
     public static ChunkId of(byte[] bytes, int offset, int length) {
         if (length != BYTES) {
             throw new FormatException("chunk id", length + " bytes", 0, BYTES + " bytes");
@@ -39,12 +38,10 @@ public final class ChunkId implements Comparable<ChunkId> {
         return new ChunkId(HexFormat.of().parseHex(hex));
     }
 
-    /** A copy of the bytes. */
     public byte[] bytes() {
         return bytes.clone();
     }
 
-    /** Writes the bytes into {@code target} at {@code offset}. */
     public void copyTo(byte[] target, int offset) {
         System.arraycopy(bytes, 0, target, offset, BYTES);
     }

@@ -12,7 +12,10 @@ import java.util.Optional;
 public record ChunkPosition(int index, long start) {
     static final ChunkPosition FIRST = new ChunkPosition(0, 0);
 
-    /** Moves on through these lengths to the chunk that has a data offset; empty when a length is unknown or they end before it. */
+    /**
+     * Returns the position of the chunk that contains {@code dataOffset}, given the chunk lengths from here on. Empty if a
+     * length is unknown or the chunks end earlier.
+     */
     Optional<ChunkPosition> advanceTo(long dataOffset, List<Integer> lengths) {
         long at = start;
         for (int i = 0; i < lengths.size() && lengths.get(i) > 0; at += lengths.get(i++)) {

@@ -16,9 +16,9 @@ import javax.crypto.Mac;
  * </pre>
  *
  * <p>Equal chunks of a domain give equal frames, so they are stored once. A content key depends on every
- * byte that it seals and so seals one message: that makes the constant nonce safe. As what zstd writes is
- * part of a frame, its levels are part of the format (a golden file holds its output); another version of it
- * costs a second copy of what is read anew, and nothing else.
+ * byte that it seals and so seals one message: that makes the constant nonce safe. The zstd output is part of a frame, so
+ * the compression levels are part of the format (checked by a golden file). A different zstd version only costs a second
+ * copy of the data that is read again.
  *
  * <p>Compression before encryption tells an observer how well a chunk compresses; that, its size and the
  * shape of the tree are what the store can see.
@@ -31,10 +31,9 @@ public final class ChunkSealer implements AutoCloseable {
     static final byte ZSTD = 1;
     static final int TAG_BITS = 8 * Frame.TAG_BYTES;
 
-    /** Bytes of a {@link #fingerprint}. */
     public static final int FINGERPRINT_BYTES = 16;
 
-    /** Bytes given to the cipher at once: many small calls are compiled soon, few large ones never. */
+    /** Bytes per cipher call. Many small calls get JIT-compiled early; a few large ones never do. */
     static final int STEP_BYTES = 4096;
 
     private final FrameEncoder encoder;
@@ -42,16 +41,15 @@ public final class ChunkSealer implements AutoCloseable {
     private final Mac node;
     private final PlaintextFingerprinter fingerprints;
 
-    /** A chunk as it is stored, and what it takes to read it. The array is the receiver's. */
+    /** An encrypted frame and the reference needed to read it. The receiver owns the array. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Sealed(Reference reference, byte[] frame) {}
 
-    /** With a client's secrets, which may be forgotten afterwards. */
     public ChunkSealer(ClientKeys keys) {
         this(keys, true);
     }
 
-    /** One whose frames are all of codec 0: a device without zstd can open them. */
+    /** Creates a sealer that never compresses, for readers without zstd. */
     public static ChunkSealer uncompressed(ClientKeys keys) {
         return new ChunkSealer(keys, false);
     }
@@ -72,8 +70,8 @@ public final class ChunkSealer implements AutoCloseable {
     }
 
     /**
-     * A keyed hash of plain bytes, 16 bytes: to find again, without sealing it, what was sealed before. It is for the agent's own
-     * files: in a manifest it would let an attacker pass off junk as known bytes.
+     * Returns a keyed 16-byte hash of plaintext, to recognize a known chunk without sealing it. For the agent's local files
+     * only: in a manifest it would let an attacker pass off junk as known data.
      */
     public byte[] fingerprint(byte[] plain, int offset, int length) {
         return fingerprints.of(plain, offset, length);
@@ -114,7 +112,7 @@ public final class ChunkSealer implements AutoCloseable {
                 });
     }
 
-    /** Frees what zstd holds outside the heap; happens by itself when a sealer is forgotten. */
+    /** Frees zstd's native memory, which otherwise happens on garbage collection. */
     @Override
     public void close() {
         encoder.close();

@@ -25,10 +25,10 @@ public interface ChunkStore extends AutoCloseable {
     BitSet missing(UUID session, List<ChunkId> ids) throws IOException;
 
     /**
-     * Appends a frame, unless the store already holds it. Its header and structure are checked; its id
-     * is what its bytes say. Not durable yet, though a store may sync by itself. A frame that another session is appending counts
-     * as held: false is answered, and the caller's {@link #sync} covers it. A held frame that was
-     * found damaged counts as not held, so that appending it again repairs the store.
+     * Appends a frame, unless the store already holds it. Its header and structure are checked; its id is computed from its
+     * bytes. Not durable yet, though a store may sync by itself. A frame that another session is appending counts as held:
+     * the result is false, and the caller's {@link #sync} covers it. A held frame that was found damaged counts as not held,
+     * so that appending it again repairs the store.
      *
      * @param frame a whole frame, as a {@code Frame} describes it; the array is not kept
      * @return true when the frame was new
@@ -52,9 +52,9 @@ public interface ChunkStore extends AutoCloseable {
     List<ChunkId> commitPiece(UUID session, byte[] pieceFrame) throws IOException;
 
     /**
-     * The frame access behind a client session's scope. Calls from nodes use the store directly.
+     * Returns the frame access behind a client session's view. Calls from nodes use the store directly.
      *
-     * @param session whose pins the frames get
+     * @param session the owner of the pins
      */
     ClientVisibleFrames.Frames frames(UUID session);
 
@@ -68,7 +68,7 @@ public interface ChunkStore extends AutoCloseable {
         return frames(session);
     }
 
-    /** Begins a session, which may read for long without asking for a pin; {@link #release} ends it. */
+    /** Registers a session, which may then read for a long time without pinning. {@link #release} ends it. */
     default void begin(UUID session) {}
 
     /** Ends a session and releases its pins. */
@@ -85,12 +85,11 @@ public interface ChunkStore extends AutoCloseable {
     /** True when the store holds this id durably; pins nothing. */
     boolean holds(ChunkId id) throws IOException;
 
-    /** As {@link #holds}, and only for a PIECE frame. */
     default boolean holdsPiece(ChunkId id) throws IOException {
         return pieces().stream().anyMatch(piece -> piece.id().equals(id)) && holds(id);
     }
 
-    /** The end of what is durable. */
+    /** Returns the position up to which the log is durable. */
     LogPosition durableEnd();
 
     /**
@@ -124,7 +123,6 @@ public interface ChunkStore extends AutoCloseable {
         return new LogRange(frames, bytes);
     }
 
-    /** Frames of a part of the log, and their bytes. */
     record LogRange(long frames, long bytes) {}
 
     /** Ids, kinds and sizes of all durable frames; for diffing two stores. Order is that of the log. */
@@ -137,31 +135,29 @@ public interface ChunkStore extends AutoCloseable {
         return inventory().stream().filter(t -> t.kind() == FrameKind.PIECE).toList();
     }
 
-    /** The first {@code most} of {@link #pieces} after a position. */
+    /** Returns up to {@code limit} PIECE frames after {@code from}. */
     default List<TailEntry> pieces(LogPosition from, int most) throws IOException {
         return pieces().stream().filter(t -> t.after().compareTo(from) > 0).limit(most).toList();
     }
 
-    /** The pool that it belongs to, as it is at any time. */
+    /** Returns a live view of this store's pool membership. */
     default PoolMembership pooling() {
         return PoolMembership.NONE;
     }
 
-    /** Why the store takes no frames: a write has failed since it was opened, or its disk is gone. Empty while it works. */
+    /** Returns why the store rejects frames (a failed write or a lost disk), or empty if it is healthy. */
     default Optional<String> failure() {
         return Optional.empty();
     }
 
-    /** What the store holds now. */
     Usage usage();
 
     /**
      * The store's size and remaining capacity.
      *
-     * @param freeBytes of the file system below
-     * @param diskBytes all of them
-     * @param freeFrames that clients may add before the store's index takes more memory than this process has
-     *     for it
+     * @param freeBytes free space of the file system
+     * @param diskBytes total size of the file system
+     * @param freeFrames how many frames clients may add before the index exceeds its memory budget
      */
     record Usage(
             long frames,
@@ -180,12 +176,11 @@ public interface ChunkStore extends AutoCloseable {
             return Math.min(diskBytes / 20, MOST_RESERVED);
         }
 
-        /** Bytes that clients may add. */
         public long clientBytes() {
             return Math.max(0, freeBytes - reservedBytes());
         }
 
-        /** Bytes that the other site's storage, and the repair of damage, may add: half of the reserve is the node's own. */
+        /** Returns the space available to replication and repair. Half of the reserve is left for the node itself. */
         public long roomBytes() {
             return Math.max(0, freeBytes - reservedBytes() / 2);
         }

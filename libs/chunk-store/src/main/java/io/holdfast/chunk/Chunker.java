@@ -37,7 +37,7 @@ public final class Chunker {
     private int filled;
     private boolean ended;
 
-    /** A chunker of {@code in}, which it does not close. */
+    /** The caller closes {@code in}. */
     public Chunker(Chunking chunking, InputStream in) {
         this.chunking = chunking;
         int bits = Integer.numberOfTrailingZeros(chunking.averageBytes());

@@ -44,7 +44,6 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>Immutable.
  */
 public final class ClientKeys {
-    /** Bytes of a secret. */
     public static final int SECRET_BYTES = 32;
 
     private static final int MAGIC = 0x4846434b;
@@ -72,7 +71,7 @@ public final class ClientKeys {
     }
 
     /**
-     * The keys of a new client: an own secret is made, and sealed for the recovery key.
+     * Creates the keys of a new client, with a random client secret sealed for the recovery key.
      *
      * @param domainSecret 32 bytes, copied; see {@link #domainSecret}
      * @param recoveryKey public half of the cluster's recovery key, P-256
@@ -94,7 +93,7 @@ public final class ClientKeys {
                 recoverySlot(client, own.get(1), recoveryKey, random));
     }
 
-    /** The same client with a new own secret for what comes; the older ones stay for older pieces. */
+    /** Returns a copy with a new client secret for future backups. Older secrets are kept to read older backups. */
     public ClientKeys rotated(PublicKey recoveryKey, SecureRandom random) {
         TreeMap<Integer, byte[]> next = new TreeMap<>();
         own.forEach((epoch, secret) -> next.put(epoch, secret.clone()));
@@ -108,9 +107,7 @@ public final class ClientKeys {
                 recoverySlot(client, secret, recoveryKey, random));
     }
 
-    /**
-     * The own secrets, and one more for each salt. Whoever lacks the salt, or the secret before, cannot make it.
-     */
+    /** Returns the client secrets plus one derived per salt. Deriving a secret requires both its salt and the previous secret. */
     private SortedMap<Integer, byte[]> advanced(List<byte[]> salts) {
         TreeMap<Integer, byte[]> next = new TreeMap<>(own);
         for (byte[] salt : salts) {
@@ -124,7 +121,7 @@ public final class ClientKeys {
     }
 
     /**
-     * The same client in another dedup domain. Its own secrets stay, so they still open its older pieces.
+     * Returns a copy for another dedup domain. The client secrets are kept, so older backups stay readable.
      *
      * @param recoveryKey public half of that domain's recovery key
      */
@@ -133,7 +130,7 @@ public final class ClientKeys {
         return movedTo(newDomain, domainSecret, recoveryKey, List.of(), random);
     }
 
-    /** The same, with one new own secret for each salt. */
+    /** Returns a copy for another dedup domain, with one new client secret per salt. */
     public ClientKeys movedTo(
             UUID newDomain,
             byte[] domainSecret,
@@ -151,10 +148,10 @@ public final class ClientKeys {
     }
 
     /**
-     * The keys of a client whose own copies are lost, or in an attacker's hands: a new own secret, and the older ones from what the
-     * cluster state keeps of them.
+     * Replaces lost or compromised keys: generates a new client secret and recovers the older ones from their slots in the
+     * cluster state.
      *
-     * @param older own secrets by epoch, each in the slot that {@link #recoverySlot} gave
+     * @param older the {@link #recoverySlot} of each older secret, by epoch
      * @throws WrongKey when a slot is not for this recovery key
      */
     public static ClientKeys recover(
@@ -179,7 +176,7 @@ public final class ClientKeys {
     }
 
     /**
-     * The keys that a client has now, from what the cluster state keeps of them: for one more agent of it.
+     * Rebuilds a client's current keys from the slots in the cluster state, for an additional agent.
      *
      * @param slots as for {@link #recover}; at least one
      * @throws WrongKey when a slot is not for this recovery key
@@ -216,7 +213,6 @@ public final class ClientKeys {
         return own;
     }
 
-    /** A new secret of 32 bytes, for a domain or a client. */
     public static byte[] newSecret(SecureRandom random) {
         byte[] secret = new byte[SECRET_BYTES];
         random.nextBytes(secret);
@@ -236,7 +232,7 @@ public final class ClientKeys {
     /**
      * Reads {@link #encoded()}.
      *
-     * @throws FormatException when it is damaged or of an unknown version; never says a secret
+     * @throws FormatException when it is damaged or of an unknown version; the message contains no secret
      */
     public static ClientKeys parse(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -285,7 +281,7 @@ public final class ClientKeys {
         return new FormatException("client keys", bytes.length + " bytes", 0, expected);
     }
 
-    /** All of this as bytes, for a file that only the agent may read. The caller wipes them. */
+    /** Serializes the keys, for a file that only the agent may read. The caller wipes the result. */
     public byte[] encoded() {
         byte[] bytes =
                 new byte[FIXED_BYTES + (4 + SECRET_BYTES) * own.size() + 2 + recovery.length + 4];
@@ -306,17 +302,15 @@ public final class ClientKeys {
         return (int) crc.getValue();
     }
 
-    /** The dedup domain. */
     public UUID domain() {
         return domain;
     }
 
-    /** The client whose keys these are. */
     public UUID client() {
         return client;
     }
 
-    /** Which of the client's own secrets seals now, from 1. */
+    /** Returns the number of the current client secret, starting at 1. */
     public int epoch() {
         return own.lastKey();
     }
@@ -326,12 +320,16 @@ public final class ClientKeys {
         return shared.clone();
     }
 
-    /** A copy of the present own secret, sealed for the recovery key. It stands in every piece. */
+    /** Returns a copy of the current client secret, sealed for the recovery key. It is stored in every PIECE frame. */
     public byte[] recoverySlot() {
         return recovery.clone();
     }
 
-    /** A copy of the own secret of an epoch. @throws FormatException when there is none */
+    /**
+     * Returns a copy of the secret.
+     *
+     * @throws FormatException if the epoch is unknown
+     */
     byte[] ownSecret(int epoch) {
         byte[] secret = own.get(epoch);
         if (secret == null) {
@@ -341,22 +339,21 @@ public final class ClientKeys {
         return secret.clone();
     }
 
-    /** The epochs of all own secrets. */
     List<Integer> epochs() {
         return List.copyOf(own.keySet());
     }
 
-    /** Makes the keys of chunks of files. */
+    /** Returns the MAC that derives the keys of file chunks. */
     Mac dataMac() {
         return mac(shared);
     }
 
-    /** Makes the keys of manifest nodes. */
+    /** Returns the MAC that derives the keys of manifest nodes. */
     Mac nodeMac() {
         return mac(ownSecret(epoch()));
     }
 
-    /** A key of 32 bytes for one purpose, made of the client's own secret. */
+    /** Derives a 32-byte key from the current client secret. */
     byte[] derived(String purpose) {
         return nodeMac().doFinal(purpose.getBytes(java.nio.charset.StandardCharsets.US_ASCII));
     }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class ClientVisibleFrames {
-    /** What a store lends to a view, for one session. Each frame that is found is pinned for it. */
+    /** One session's access to a store. Every frame that is found is pinned for the session. */
     public interface Frames extends PieceCompletenessVerifier.StoredFrames {
         /**
          * Appends a DATA or NODE frame, unless the store holds it.
@@ -36,16 +36,15 @@ public final class ClientVisibleFrames {
          */
         int append(byte[] frame, int offset, int length) throws IOException;
 
-        /** Appends and syncs a PIECE frame without a proof: the view has made it. */
+        /** Appends and syncs a PIECE frame. The caller has verified that its manifest is complete. */
         void appendPiece(byte[] frame) throws IOException;
 
-        /** A whole frame. */
         byte[] read(ChunkId id) throws IOException;
 
         /** As {@link #number}, but pins nothing. */
         int find(ChunkId id);
 
-        /** As {@link #find}, also while the frame is damaged here: it keeps its number when it is put back. */
+        /** Like {@link #find}, but includes damaged frames, which keep their number when repaired. */
         int place(ChunkId id);
 
         @Override
@@ -53,7 +52,7 @@ public final class ClientVisibleFrames {
             return childrenOf(read(node));
         }
 
-        /** Says that these will be read next: a store that has to fetch them does so with one question. */
+        /** Hints that these frames will be read next, so that remote ones can be fetched in one request. */
         default void ahead(List<ChunkId> ids) {}
 
         /** Changes whenever a frame was found damaged or was removed. */
@@ -65,11 +64,10 @@ public final class ClientVisibleFrames {
         }
     }
 
-    /** Lends what another store lends; whoever changes something overrides it. */
+    /** Forwards all calls to a delegate; a base class for decorators. */
     public static class ForwardingFrames implements Frames {
         private final Frames lent;
 
-        /** All as {@code lent} does. */
         public ForwardingFrames(Frames lent) {
             this.lent = lent;
         }
@@ -146,12 +144,10 @@ public final class ClientVisibleFrames {
     private @Nullable AbsentFrameSet elsewhere;
 
     /**
-     * A view of some pieces.
-     *
-     * @param pieces ids of PIECE frames that the session may know; those that the store lacks are skipped
-     * @param poolLock present where the store is a member of a pool; one for all sessions of a client, and held while a read is checked,
-     *     which may walk all the pieces. In a pool a piece is made by {@link #prove}, and a chunk is pinned only when it
-     *     is asked for: each backup would else keep here what this member has handed over
+     * @param pieces ids of the PIECE frames that the session may see; those missing from the store are skipped
+     * @param poolLock present if the store is a pool member. Shared by all sessions of a client and held during a read check,
+     *     which may walk all pieces. In a pool, completeness is verified by {@link #verifyShare}, and a chunk is pinned only when
+     *     queried; otherwise every backup would retain chunks that this member has handed over
      */
     public ClientVisibleFrames(Frames frames, List<ChunkId> pieces, Optional<Lock> poolLock) {
         this.pooled = poolLock.isPresent();
@@ -175,12 +171,11 @@ public final class ClientVisibleFrames {
     }
 
     /**
-     * Adds pieces that the client has named, now or when it reported a job, where they are its own: what it
-     * has backed up before, and what an interrupted backup had sent.
+     * Adds a client's earlier or interrupted backups to the view.
      *
-     * @param usable whether a piece is the client's, and one to build on
-     * @param named ids of PIECE frames
-     * @return which of them are here and usable; bit i stands for {@code named.get(i)}
+     * @param pieceIds ids of PIECE frames, as reported by the client
+     * @param usable whether a piece belongs to the client and may serve as a base
+     * @return the pieces that are stored here and usable; bit i stands for {@code pieceIds.get(i)}
      */
     public synchronized BitSet add(List<ChunkId> named, Predicate<PieceHeader> usable)
             throws IOException {
@@ -201,11 +196,11 @@ public final class ClientVisibleFrames {
         try {
             return usable.test(PieceHeader.parse(frames.read(piece))) && frames.number(piece) >= 0;
         } catch (StoreException.Corrupt | StoreException.Missing e) {
-            return false; // nobody can say whose it is
+            return false; // its owner cannot be determined
         }
     }
 
-    /** About how much heap the view takes, with its pins at the store. Does not wait for a walk. */
+    /** Estimates the heap usage, including the pins at the store. Does not block on a running walk. */
     public long bytes() {
         long known = sent.bytes() + below.bytes() + readable.bytes();
         return known + Math.max(known, frames.pinBytes()) + complete.bytes() + gone.bytes();
@@ -229,7 +224,7 @@ public final class ClientVisibleFrames {
     }
 
     /**
-     * Takes a DATA or NODE frame; not durable yet. Does not wait for a walk.
+     * Appends a DATA or NODE frame without syncing. Does not block on a running walk.
      *
      * @throws StoreException.Corrupt when it is not a frame
      * @throws IllegalArgumentException for a PIECE
@@ -242,7 +237,7 @@ public final class ClientVisibleFrames {
     }
 
     /**
-     * Makes a piece, once everything below its root is in the view, and durable.
+     * Commits a piece if every frame below its root is visible and durable.
      *
      * @return what is missing, at most 10,000 ids, each named by a node that this session sent; empty
      *     when the piece is durable
@@ -261,7 +256,7 @@ public final class ClientVisibleFrames {
         return List.of();
     }
 
-    /** This member's part of the proof that all below a root is in the views of a pool, and durable. */
+    /** Verifies that this pool member's share of the frames below {@code root} is visible and durable. */
     public synchronized PoolShareVerifier.Answer prove(
             ChunkId root, PoolShareVerifier.Request question) throws IOException {
         walk();
@@ -272,7 +267,7 @@ public final class ClientVisibleFrames {
     private List<ChunkId> lacking(ChunkId root) throws IOException {
         walk();
         MissingFrameCollector missing = new MissingFrameCollector(frames, this::knows);
-        // What the pieces reach was seen to be there; if something is not any more, look again.
+        // Subtrees of known pieces are skipped, unless a frame was lost since they were walked.
         boolean proven = !pooled && whole && generation == frames.generation();
         int top = missing.require(root);
         if (top < 0) {
@@ -312,7 +307,7 @@ public final class ClientVisibleFrames {
         return lacking;
     }
 
-    /** Whether an earlier commit of this session has proven all below a node, and nothing was lost since. */
+    /** Whether an earlier commit of this session verified the node's subtree, and no frame was lost since. */
     private boolean isComplete(int node) {
         long now = frames.generation();
         if (provenAt != now) {
@@ -322,7 +317,7 @@ public final class ClientVisibleFrames {
         return complete.contains(node);
     }
 
-    /** Finds what the pieces reach, and whether all of it is there. */
+    /** Collects the frames reachable from newly added pieces, and records whether any is missing. */
     private void walk() throws IOException {
         if (unwalked.isEmpty()) {
             return;
@@ -335,7 +330,7 @@ public final class ClientVisibleFrames {
                     frame -> held(children(frame), this::walkedTo),
                     below);
         } catch (IOException | RuntimeException e) {
-            whole = false; // nodes are known whose children were never looked at
+            whole = false; // some reachable nodes have unchecked children
             throw e;
         }
     }
@@ -353,7 +348,7 @@ public final class ClientVisibleFrames {
         }
     }
 
-    /** The numbers of those frames that count as held; notes when one does not. */
+    /** Returns the numbers of the frames that are stored, and clears {@code allPresent} if any is not. */
     private int[] held(List<ChunkId> ids, ToIntFunction<ChunkId> number) {
         int[] numbers = ids.stream().mapToInt(number).toArray();
         int[] held = Arrays.stream(numbers).filter(n -> n >= 0).toArray();
@@ -370,17 +365,17 @@ public final class ClientVisibleFrames {
     }
 
     /**
-     * A frame that was sent, that is one of the view's pieces, or that a frame below one names which this view
-     * has read. What is damaged or gone here is asked for all the same: the store may be able to put it back.
+     * Reads a frame that the session sent, one of its pieces, or a child of a reachable frame that it has read. Damaged and
+     * lost frames are still requested from the store, which may repair them.
      *
-     * @throws StoreException.Missing when it is not here, or not in the view: the two look the same
-     * @throws StoreException.Corrupt when it is damaged here
+     * @throws StoreException.Missing if it is not stored or not visible; the two are indistinguishable
+     * @throws StoreException.Corrupt if it is damaged here
      */
     public byte[] read(ChunkId id) throws IOException {
         return read(id, true);
     }
 
-    /** As {@link #read}, for a backup or a ticket for names only: DATA counts as missing. */
+    /** Like {@link #read}, but DATA frames count as missing. For backup sessions and listing-only tickets. */
     public byte[] readManifest(ChunkId id) throws IOException {
         return read(id, false);
     }
@@ -389,9 +384,9 @@ public final class ClientVisibleFrames {
         int place = frames.place(id);
         boolean reached = inTurn(() -> requireReadable(id, place, content));
         byte[] frame = frames.read(id);
-        var _ = frames.number(id); // pinned, also if it was put back just now
+        var _ = frames.number(id); // pins it, even if it was just repaired
         List<ChunkId> children = childrenOf(frame);
-        // What was only sent may name anything: its children are no more known than before.
+        // An uploaded frame may reference anything, so reading it grants no access to its children.
         if (reached && (content || !pooled) && !children.isEmpty()) {
             var _ = inTurn(() -> mayReadBelow(place, children, content));
         }
@@ -413,7 +408,7 @@ public final class ClientVisibleFrames {
         }
     }
 
-    /** @return whether a piece reaches it; else it was only sent */
+    /** @return true if the frame is reachable from a piece, false if it was only uploaded */
     private boolean requireReadable(ChunkId id, int place, boolean content) throws IOException {
         boolean reached = isReached(id, place, content);
         boolean hidden = !content && (place < 0 || frames.kind(place) == FrameKind.DATA);
@@ -427,7 +422,7 @@ public final class ClientVisibleFrames {
         return reached;
     }
 
-    /** @return whether that is news */
+    /** @return false if the walk has already covered the children */
     private boolean mayReadBelow(int place, List<ChunkId> children, boolean content)
             throws IOException {
         boolean news = !pooled || !isWalked(place);
@@ -437,13 +432,16 @@ public final class ClientVisibleFrames {
         return news;
     }
 
-    /** Not so a node that this member lacked then: what that names is known only once somebody else has given it. */
+    /**
+     * False for a node that this member lacked during the walk: its children are unknown until it is fetched from another
+     * member.
+     */
     private boolean isWalked(int place) throws IOException {
         walk();
         return place >= 0 && below.contains(place);
     }
 
-    /** In a pool the reader has had most nodes from other members, so this one walks the pieces itself. */
+    /** In a pool the client reads most nodes from other members, so this member walks the pieces itself. */
     private boolean isReached(ChunkId id, int place, boolean content) throws IOException {
         if (pieces.contains(id)
                 || place >= 0 && (readable.contains(place) || below.contains(place))
@@ -465,7 +463,7 @@ public final class ClientVisibleFrames {
         return elsewhere.contains(id);
     }
 
-    /** Says what a restore will read next. Where the first of it is not here, all that is not is fetched at once. */
+    /** Hints what a restore will read next. If the first frame is not stored here, fetches all missing ones in a batch. */
     public void ahead(List<ChunkId> ids) throws IOException {
         if (ids.isEmpty() || !isToFetch(ids.getFirst())) {
             return;

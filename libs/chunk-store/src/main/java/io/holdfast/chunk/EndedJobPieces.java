@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
  * compromised agent could leave thousands.
  *
  * @param pieces by job; empty where a job has reported none
- * @param revoked until which second since 1970 clients are revoked: the part pieces of their jobs until then are orphans, too, also
- *     where the cluster state has dropped the job
+ * @param revoked the revocation time of each client, in epoch seconds. Its partial backups up to then are orphans too, even
+ *     if the cluster state has dropped the job
  * @param reported the values of {@code pieces}. An adopted checkpoint of WAL is reported by another job than the one in its header
  */
 public record EndedJobPieces(
@@ -21,14 +21,12 @@ public record EndedJobPieces(
     /** No ended jobs, so no piece is an orphan. */
     public static final EndedJobPieces NONE = new EndedJobPieces(Map.of());
 
-    /** Copies all. */
     public EndedJobPieces {
         pieces = Map.copyOf(pieces);
         revoked = Map.copyOf(revoked);
         reported = Set.copyOf(reported);
     }
 
-    /** Of these jobs. */
     public EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked) {
         this(
                 pieces,
@@ -36,18 +34,15 @@ public record EndedJobPieces(
                 pieces.values().stream().flatMap(Optional::stream).collect(Collectors.toSet()));
     }
 
-    /** Whose parts end by themselves. */
     public EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces) {
         this(pieces, Map.of());
     }
 
-    /** Whether a part piece is an orphan. */
     public boolean disownPart(PieceHeader part) {
         return part.record().backupTimeMicros() / 1_000_000
                 <= revoked.getOrDefault(part.record().client(), Long.MIN_VALUE);
     }
 
-    /** Whether a whole piece is an orphan. */
     public boolean disown(UUID job, ChunkId header) {
         return pieces.containsKey(job) && !reported.contains(header);
     }

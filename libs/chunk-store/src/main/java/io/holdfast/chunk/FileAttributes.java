@@ -54,7 +54,6 @@ public record FileAttributes(
     /** Longest value of an extended attribute in Linux. */
     public static final int MAX_XATTR_BYTES = 1 << 16;
 
-    /** Checks ranges, and copies the map. */
     public FileAttributes {
         xattrs =
                 xattrs.isEmpty()

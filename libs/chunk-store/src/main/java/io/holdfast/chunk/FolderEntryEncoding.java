@@ -21,7 +21,7 @@ public final class FolderEntryEncoding {
 
     private FolderEntryEncoding() {}
 
-    /** Empty where they would take much more than a megabyte. */
+    /** Returns empty if the encoding would be much larger than 1 MiB. */
     public static Optional<byte[]> of(List<ManifestEntry> entries) {
         FolderEntryEncoding all = new FolderEntryEncoding();
         for (ManifestEntry entry : entries) {
@@ -55,7 +55,7 @@ public final class FolderEntryEncoding {
                 add(chunk.length());
             }
         }
-        if (entry.subtree().isPresent()) { // which the type has told
+        if (entry.subtree().isPresent()) { // the type implies its presence
             add(entry.subtree().get().id().bytes());
         }
     }

@@ -30,10 +30,9 @@ import java.util.UUID;
  * <p>What is inside the seal, and where its key comes from: {@link ChunkSealer}, {@link PieceHeader}.
  */
 public final class Frame {
-    /** Most child ids of one frame. */
     public static final int MAX_CHILDREN = 8192;
 
-    /** Most plain bytes of one chunk: the largest {@code maxBytes} that a Chunking can have. */
+    /** Also the upper bound of a Chunking's {@code maxBytes}. */
     public static final int MAX_PLAIN_BYTES = 4 << 20;
 
     /** Bytes inside the seal before the content: codec and plain length. */
@@ -42,33 +41,30 @@ public final class Frame {
     static final int TAG_BYTES = 16;
     static final int NONCE_BYTES = 12;
 
-    /** Most bytes of a body. */
     public static final int MAX_BODY_BYTES = MAX_PLAIN_BYTES + SEAL_PREFIX_BYTES + TAG_BYTES;
 
     private static final int MAGIC = 0x48464652;
     private static final int VERSION = 2;
     private static final int FIXED_BYTES = 32;
 
-    /** Most bytes of a whole frame. */
     public static final int MAX_BYTES = FIXED_BYTES + ChunkId.BYTES * MAX_CHILDREN + MAX_BODY_BYTES;
 
     private static final MessageDigest SHA256 = newSha256();
 
     private Frame() {}
 
-    /** The name of the frame that fills an array: the SHA-256 of its bytes, whatever they are. */
+    /** Returns the SHA-256 of the bytes, without checking that they are a frame. */
     public static ChunkId id(byte[] frame) {
         return id(frame, 0, frame.length);
     }
 
-    /** The name of the frame that fills the given range. */
     public static ChunkId id(byte[] bytes, int offset, int length) {
         MessageDigest sha256 = sha256();
         sha256.update(bytes, offset, length);
         return ChunkId.of(sha256.digest());
     }
 
-    /** A clone: looking the algorithm up takes longer than hashing a small file. */
+    /** Clones a prototype, because looking up the algorithm takes longer than hashing a small file. */
     static MessageDigest sha256() {
         try {
             return (MessageDigest) SHA256.clone();
@@ -149,12 +145,11 @@ public final class Frame {
         return new StoreException.Corrupt("Not a frame: " + what);
     }
 
-    /** Bytes before the body of a frame with so many children. */
     static int headerBytes(int children) {
         return FIXED_BYTES + ChunkId.BYTES * children;
     }
 
-    /** Writes a header at the start of {@code frame}, whose length says that of the body. */
+    /** Writes the header at the start of {@code frame}. The body length follows from the array length. */
     static void writeHeader(byte[] frame, FrameKind kind, UUID domain, List<ChunkId> children) {
         ByteBuffer out = ByteBuffer.wrap(frame);
         out.putInt(MAGIC).put((byte) VERSION).put((byte) kind.code()).putShort((short) 0);
@@ -175,7 +170,6 @@ public final class Frame {
      */
     public record Header(
             FrameKind kind, UUID domain, List<ChunkId> children, int headerBytes, int totalBytes) {
-        /** Copies the children. */
         public Header {
             children = List.copyOf(children);
         }

@@ -29,14 +29,14 @@ public final class FrameDecoder implements AutoCloseable {
     private final Cleaner.Cleanable cleanable = CLEANER.register(this, decompressor);
     private byte[] scratch = new byte[0];
 
-    /** An opener; it holds no secret between two calls. */
+    /** A decoder holds no secret between calls. */
     public FrameDecoder() {}
 
     /**
-     * What was in a frame.
+     * The decrypted content of a frame.
      *
-     * @param plain in an array of its own
-     * @param children ids that a NODE refers to, in the order of its keys; of DATA empty
+     * @param plain the plaintext, in a new array
+     * @param children the child ids of a NODE, in the order of its keys; empty for DATA
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Opened(FrameKind kind, byte[] plain, List<ChunkId> children) {}
@@ -63,11 +63,7 @@ public final class FrameDecoder implements AutoCloseable {
         return new Opened(header.kind(), plain, header.children());
     }
 
-    /**
-     * Opens a chunk of a file.
-     *
-     * @throws StoreException.Corrupt as {@link #open}, and when it is no DATA
-     */
+    /** @throws StoreException.Corrupt as {@link #open}, or if the frame is not a DATA frame */
     public byte[] data(Reference reference, byte[] frame) throws StoreException.Corrupt {
         Opened opened = open(reference, frame);
         if (opened.kind() != FrameKind.DATA) {
@@ -77,7 +73,7 @@ public final class FrameDecoder implements AutoCloseable {
         return opened.plain();
     }
 
-    /** Decrypts into the scratch buffer; answers how many bytes. */
+    /** Decrypts into the scratch buffer and returns the byte count. */
     private int unseal(Reference reference, byte[] frame, Frame.Header header)
             throws StoreException.Corrupt {
         int headerBytes = header.headerBytes();
@@ -142,13 +138,13 @@ public final class FrameDecoder implements AutoCloseable {
         return plain;
     }
 
-    /** Frees what zstd holds outside the heap; happens by itself when an opener is forgotten. */
+    /** Frees zstd's native memory, which otherwise happens on garbage collection. */
     @Override
     public void close() {
         cleanable.clean();
     }
 
-    /** The native context, made when first needed. Must not refer to the opener. */
+    /** Owns the lazily created native context. As a cleaning action, it must not reference the decoder. */
     private static final class Decompressor implements Runnable {
         private @Nullable ZstdDecompressCtx context;
 

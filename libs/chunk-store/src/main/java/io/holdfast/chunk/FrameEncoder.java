@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class FrameEncoder implements AutoCloseable {
     private static final Cleaner CLEANER = Cleaner.create();
 
-    /** From here on zstd's level is 2, which saves a twelfth of the store; below, level 1 does as well. */
+    /** Chunks of at least this size use zstd level 2, which saves a twelfth of the store. For smaller ones, level 1 is as good. */
     private static final int LARGE_BYTES = 16 << 10;
 
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
@@ -40,7 +40,6 @@ public final class FrameEncoder implements AutoCloseable {
     private byte[] scratch = new byte[0];
     private byte[] lastKey = new byte[0];
 
-    /** An encoder for the frames of one dedup domain. */
     public FrameEncoder(UUID domain, boolean compresses) {
         this.domain = domain;
         this.compresses = compresses;
@@ -112,7 +111,7 @@ public final class FrameEncoder implements AutoCloseable {
         }
     }
 
-    /** Puts codec, length and content into the scratch buffer; answers how many bytes they are. */
+    /** Writes codec, length and content to the scratch buffer and returns the byte count. */
     private int pack(byte[] plain, int offset, int length) {
         int needed = Frame.SEAL_PREFIX_BYTES + (int) Zstd.compressBound(length);
         if (scratch.length < needed) {
@@ -144,13 +143,13 @@ public final class FrameEncoder implements AutoCloseable {
         return Frame.SEAL_PREFIX_BYTES + contentBytes;
     }
 
-    /** Frees what zstd holds outside the heap; happens by itself when an encoder is forgotten. */
+    /** Frees zstd's native memory, which otherwise happens on garbage collection. */
     @Override
     public void close() {
         cleanable.clean();
     }
 
-    /** The native context, made when first needed. Must not refer to the encoder. */
+    /** Owns the lazily created native context. As a cleaning action, it must not reference the encoder. */
     private static final class Compressor implements Runnable {
         private @Nullable ZstdCompressCtx context;
 

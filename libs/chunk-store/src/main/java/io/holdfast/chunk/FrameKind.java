@@ -15,7 +15,6 @@ public enum FrameKind {
         this.code = code;
     }
 
-    /** The number in the header. */
     public int code() {
         return code;
     }

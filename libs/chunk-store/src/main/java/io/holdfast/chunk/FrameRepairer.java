@@ -23,19 +23,19 @@ import java.util.function.Function;
 public final class FrameRepairer {
     private static final int BATCH = 256;
 
-    /** How many levels of a manifest are asked for one after the other. */
+    /** The manifest depth at which repair stops fetching level by level and fetches all missing nodes. */
     private static final int MOST_LEVELS = 64;
 
-    /** The store of the other site. It never asks back: what is damaged there, too, is left out. */
+    /** The other site's store. It omits its own damaged frames instead of trying to repair them from this site. */
     public interface RemoteStore {
         /**
-         * Hands on the frames that it has whole.
+         * Passes the intact frames to {@code sink}.
          *
-         * @throws IOException when it does not answer: nothing is known of the rest
+         * @throws IOException if the store is unreachable; the state of the remaining frames is unknown
          */
         void read(List<ChunkId> ids, Sink sink) throws IOException;
 
-        /** Some frames of its log after a position; none at its end. Without them, deep pieces are repaired slowly. */
+        /** Returns the next page of the remote log, or nothing at its end. Speeds up the repair of deep manifests. */
         default List<ChunkStore.TailEntry> tail(LogPosition from) throws IOException {
             return List.of();
         }
@@ -43,10 +43,10 @@ public final class FrameRepairer {
 
     /** The space that one client may take of a store. */
     public interface Budget {
-        /** Takes space for so many frames and their bytes; false when there is none. With 0 and 0, whether any is left. */
+        /** Reserves space, or returns false if there is not enough. With 0 frames and 0 bytes, tests whether any is left. */
         boolean tryStore(int frames, long bytes);
 
-        /** Where no client is known: all but the node's reserve. */
+        /** Returns a budget limited only by the node's reserve, for when no client is known. */
         static Budget unlimited(ChunkStore store) {
             return (frames, bytes) -> {
                 ChunkStore.Usage usage = store.usage();
@@ -55,9 +55,8 @@ public final class FrameRepairer {
         }
     }
 
-    /** Takes one frame. */
     public interface Sink {
-        /** @param frame whole; not kept by the giver */
+        /** @param frame a complete frame, which the sink may keep */
         void accept(byte[] frame) throws IOException;
     }
 
@@ -65,15 +64,15 @@ public final class FrameRepairer {
     private final RemoteStore other;
     private final Function<PieceHeader, Budget> budgets;
 
-    /** Only to look frames up, which pins none. */
+    /** Used only for lookups that do not pin. */
     private final ClientVisibleFrames.Frames frames;
 
     private final AtomicLong mended = new AtomicLong();
 
     /**
-     * Repairs {@code store}, which stays the caller's.
+     * The caller closes {@code store}.
      *
-     * @param budgets at whose cost a piece is completed
+     * @param budgets returns the budget that pays for a piece's repair
      */
     public FrameRepairer(
             ChunkStore store, RemoteStore other, Function<PieceHeader, Budget> budgets) {
@@ -83,23 +82,22 @@ public final class FrameRepairer {
         this.frames = store.frames(UUID.randomUUID());
     }
 
-    /** How many frames were put back. */
     public long mended() {
         return mended.get();
     }
 
     /**
-     * Puts frames back, durably. A PIECE comes with all below it; but a pool's member, which has only a share, gets back a damaged one alone.
+     * Repairs frames durably. A PIECE is repaired with all frames below it, except that a pool member, which has only a share,
+     * replaces just a damaged PIECE frame.
      *
-     * @return those that the other store has not whole, either
-     * @throws StoreException.Full when there is no space for one
-     * @throws IOException when one of the stores fails; what was put back stays
+     * @return the frames that the remote store cannot supply either
+     * @throws StoreException.Full if a frame does not fit
+     * @throws IOException if either store fails; completed repairs are kept
      */
     public List<ChunkId> mend(List<ChunkId> ids) throws IOException {
         return mend(ids, Budget.unlimited(store));
     }
 
-    /** The same, charged to a budget. */
     public List<ChunkId> mend(List<ChunkId> ids, Budget budget) throws IOException {
         UUID session = UUID.randomUUID();
         store.begin(session);
@@ -176,11 +174,11 @@ public final class FrameRepairer {
     }
 
     /**
-     * One frame of the other store, for somebody who waits for it. It is put back here if that can be done at
-     * once: not a PIECE, which needs all below it, and not without room for it.
+     * Fetches a frame for a waiting reader. Also stores it if there is space, unless it is a PIECE, which needs its whole
+     * manifest.
      *
-     * @return empty when the other store has it not whole, either
-     * @throws IOException when that one does not answer
+     * @return empty if the remote store has no intact copy
+     * @throws IOException if the remote store is unreachable
      */
     public Optional<byte[]> fetch(ChunkId id, Budget budget) throws IOException {
         byte[] frame = read(id);
@@ -194,7 +192,7 @@ public final class FrameRepairer {
                 putBack(session, id, frame, budget);
                 store.sync();
             } catch (StoreException.Full | StoreException.Failed e) {
-                // Who waits has it; the scrub puts it back later.
+                // The reader still gets the frame; the scrub repairs it later.
             } finally {
                 store.release(session);
             }
@@ -215,11 +213,11 @@ public final class FrameRepairer {
     }
 
     /**
-     * Makes a piece whole: its PIECE frame, and all below it.
+     * Repairs a PIECE frame and all frames below it.
      *
-     * @return what neither store has whole; at most 10,000 ids, empty when the piece is whole
-     * @throws StoreException.Full when there is no space for it; the message names piece and client, and goes on from a store's name
-     * @throws IOException when one of the stores fails; what was put back stays
+     * @return up to 10,000 frames that neither store has intact; empty on success
+     * @throws StoreException.Full if space runs out; the message names backup and client, and is meant to follow a store's name
+     * @throws IOException if either store fails; completed repairs are kept
      */
     public List<ChunkId> complete(ChunkId piece) throws IOException {
         UUID session = UUID.randomUUID();
@@ -268,7 +266,10 @@ public final class FrameRepairer {
         return List.of();
     }
 
-    /** Goes on below what was put back. A proof for each level would cost the square of a manifest's depth. */
+    /**
+     * Continues below the repaired frames. Verifying the piece again after each level would be quadratic in the manifest's
+     * depth.
+     */
     private void mendBelow(UUID session, StoredFrameWalker walk, Budget budget) throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
         int levels = 0;
@@ -286,8 +287,8 @@ public final class FrameRepairer {
     }
 
     /**
-     * Fetches each NODE that only the other store has, at the cost of its inventory: a compromised client's manifest may have a
-     * million levels, and everybody's pieces wait behind it. What no piece needs is collected again.
+     * Scans the remote log and fetches every NODE missing here, because a compromised client's manifest may have a million
+     * levels and would block all other repairs. Unneeded nodes are garbage-collected later.
      */
     private void mendAllNodes(UUID session, Budget budget) throws IOException {
         List<ChunkStore.TailEntry> page = other.tail(LogPosition.START);
@@ -303,7 +304,7 @@ public final class FrameRepairer {
         }
     }
 
-    /** A node that turns out to be damaged counts as missing when asked again. */
+    /** Returns the missing frames. Retries after a damaged node, which then counts as missing. */
     private List<ChunkId> lacking(UUID session, byte[] header) throws IOException {
         String before = "";
         while (true) {
@@ -319,13 +320,13 @@ public final class FrameRepairer {
         }
     }
 
-    /** The PIECE frame, from here or there; empty when neither has it. */
+    /** Returns an empty array if neither store has the frame. */
     private byte[] header(ChunkId piece) throws IOException {
         if (store.holds(piece)) {
             try {
                 return store.read(piece);
             } catch (StoreException.Corrupt | StoreException.Missing e) {
-                // The other one's, then.
+                // Fall back to the remote store.
             }
         }
         return read(piece);

@@ -14,17 +14,16 @@ public final class FrameSet {
     private static final int PAGE_BITS = 14;
     private static final int PAGE = 1 << PAGE_BITS;
 
-    /** A list of so many takes as much as the bits of a page. */
+    /** The size at which a sorted list takes as much memory as a page's bitmap. */
     private static final int MOST_LISTED = PAGE / Character.SIZE;
 
     private @Nullable Page[] pages = {};
 
-    /** The pages that have a frame. */
     private final BitSet used = new BitSet();
 
     private int pageBytes;
 
-    /** The set's part of {@link #PAGE} numbers: a sorted list while it is small, then a bit for each number. */
+    /** A range of {@link #PAGE_SIZE} frame numbers: a sorted list while sparse, then a bitmap. */
     private static final class Page {
         private char[] listed = new char[4];
         private int count;
@@ -86,7 +85,7 @@ public final class FrameSet {
         }
     }
 
-    /** Adds a frame. @return false when it was there */
+    /** @return false if the frame was already present */
     public boolean add(int frame) {
         int number = frame >>> PAGE_BITS;
         if (number >= pages.length) {
@@ -100,7 +99,7 @@ public final class FrameSet {
         return isNew;
     }
 
-    /** About how much memory it takes. Any thread may ask, and may be told an older number. */
+    /** An estimate. Any thread may call this, but may see a stale value. */
     public long bytes() {
         return pageBytes + (long) Integer.BYTES * pages.length;
     }
@@ -115,23 +114,20 @@ public final class FrameSet {
         return page;
     }
 
-    /** Adds all frames of another set. */
     public void addAll(FrameSet other) {
         other.forEach(this::add);
     }
 
-    /** Whether the frame is in this set. */
     public boolean contains(int frame) {
         int number = frame >>> PAGE_BITS;
         return used.get(number) && page(number).contains((char) (frame & PAGE - 1));
     }
 
-    /** Whether no frame is in this set. */
     public boolean isEmpty() {
         return used.isEmpty();
     }
 
-    /** Takes the frame with the highest number out of a set that is not empty. */
+    /** Removes and returns the highest frame number. The set must not be empty. */
     int removeLast() {
         int number = used.length() - 1;
         Page page = page(number);
@@ -144,14 +140,13 @@ public final class FrameSet {
         return last;
     }
 
-    /** Takes all frames out. */
     public void clear() {
         used.clear();
         pages = new Page[0];
         pageBytes = 0;
     }
 
-    /** Tells of every frame, by rising number. */
+    /** Visits the frames in ascending order. */
     public void forEach(IntConsumer action) {
         used.stream().forEach(number -> page(number).forEach(number << PAGE_BITS, action));
     }

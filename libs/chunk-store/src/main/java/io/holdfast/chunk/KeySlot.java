@@ -72,7 +72,6 @@ public final class KeySlot {
     private static final int PASSPHRASE_HEAD_BYTES = HEAD_BYTES + SALT_BYTES + 12;
     private static final int TAG_BYTES = 16;
 
-    /** The longest secret that a slot holds. */
     public static final int MAX_SECRET_BYTES = 1024;
 
     private static final byte[] NONCE = new byte[12];
@@ -85,7 +84,7 @@ public final class KeySlot {
 
     private KeySlot() {}
 
-    /** What a slot holds. */
+    /** The type of secret in a slot. */
     public enum Content {
         /** The secret of a dedup domain. */
         DOMAIN_SECRET(1),
@@ -95,15 +94,15 @@ public final class KeySlot {
         ROOT_KEY(3),
         /** The password or URL that an alert is sent with. */
         ALERT_SECRET(70),
-        /** What opens an account of single sign-on, or the secret that its provider wants. */
+        /** The secret that unlocks a single sign-on account, or the client secret for the identity provider. */
         SIGN_ON_SECRET(85),
         /** Both halves of a dedup domain's recovery key. */
         RECOVERY_KEY(4),
         /** The private key that signs the MBR. */
         CLUSTER_KEY(5),
-        /** What the passphrases of a {@link Keyring} open. */
+        /** The secret that each passphrase of a {@link Keyring} decrypts. */
         MASTER_SECRET(6),
-        /** What makes a client's next secret from its present one. */
+        /** The salt that derives a client's next secret from its current one. */
         SECRET_SALT(7);
 
         private final byte code;
@@ -148,7 +147,7 @@ public final class KeySlot {
     /**
      * Opens with the holder's private key.
      *
-     * @param subject what it must concern
+     * @param subject the expected subject
      * @return the secret; the caller wipes it
      * @throws WrongKey when the slot is for another key, or was changed
      * @throws FormatException when it is no slot of this kind, content, subject and version
@@ -186,13 +185,13 @@ public final class KeySlot {
                 passphrase, Argon2id.Cost.DEFAULT, content, subject, secret, random);
     }
 
-    /** A passphrase slot whose passphrase is a {@link Keyring}'s master secret. */
+    /** Seals with a {@link Keyring}'s master secret in place of a passphrase. */
     public static byte[] sealWithMasterSecret(
             char[] master, Content content, byte[] subject, byte[] secret, SecureRandom random) {
         return sealWithPassphrase(master, Argon2id.Cost.MINIMAL, content, subject, secret, random);
     }
 
-    /** Whether {@link #sealWithMasterSecret} made this slot; its memory cost tells. */
+    /** Whether {@link #sealWithMasterSecret} made this slot, judging by its memory cost. */
     public static boolean isUnderMasterSecret(byte[] slot) {
         return slot.length > PASSPHRASE_HEAD_BYTES
                 && ByteBuffer.wrap(slot).getInt(HEAD_BYTES + SALT_BYTES)
@@ -226,8 +225,7 @@ public final class KeySlot {
      * and the secret.
      *
      * @throws WrongPassphrase when it does not open, or the slot was changed
-     * @throws FormatException when it is no slot of this kind, content, subject and version, or its
-     *     costs are absurd
+     * @throws FormatException when it is no slot of this kind, content, subject and version, or its costs are out of bounds
      */
     public static byte[] openWithPassphrase(
             byte[] slot, char[] passphrase, Content content, byte[] subject)
@@ -279,7 +277,7 @@ public final class KeySlot {
         return Arrays.copyOfRange(encoded, prefix, encoded.length);
     }
 
-    /** The key that two P-256 keys agree on for a slot whose head is written. */
+    /** Derives the sealing key by ECDH and HKDF. The slot's header must already be written. */
     private static SecretKey agreed(PrivateKey own, byte[] point, byte[] slot)
             throws GeneralSecurityException {
         byte[] encoded = Arrays.copyOf(P256_PREFIX, P256_PREFIX.length + POINT_BYTES);

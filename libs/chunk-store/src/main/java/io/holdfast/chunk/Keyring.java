@@ -42,10 +42,9 @@ public record Keyring(
     /** The name of the passphrase that a cluster was created with. */
     public static final String FIRST = "init";
 
-    /** A wrong passphrase is tried against each of them. */
+    /** Limited because unlocking may run one key derivation per passphrase. */
     public static final int MAX_PASSPHRASES = 16;
 
-    /** What a passphrase may be called. */
     public static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
 
     private static final int VERSION = 1;
@@ -53,9 +52,7 @@ public record Keyring(
     private static final int SECRET_BYTES = 32;
 
     /**
-     * One passphrase.
-     *
-     * @param slot the current master secret under it, in base64
+     * @param slot the current master secret, sealed with this passphrase, in base64
      * @param by the operator who set it
      */
     public record Passphrase(String slot, Instant since, String by) {}
@@ -63,7 +60,6 @@ public record Keyring(
     /** A master secret: its public id, and its key slot in base64. */
     public record Secret(UUID id, String slot) {}
 
-    /** Copies and checks. */
     public Keyring {
         passphrases = Collections.unmodifiableSortedMap(new TreeMap<>(passphrases));
         secrets = List.copyOf(secrets);
@@ -81,17 +77,16 @@ public record Keyring(
         }
     }
 
-    /** Who makes a revision, and when. */
+    /** The operator, time and epoch of a revision. */
     public record Author(String operator, Instant time, Epoch epoch) {}
 
-    /** Encrypts the member CA's key. */
+    /** Encrypts the member CA's key with a master secret. */
     @FunctionalInterface
     public interface IssuerSealer {
-        /** The key under this master secret. */
         byte[] seal(char[] secret);
     }
 
-    /** A cluster's first keyring, which the passphrase that it was created with opens. */
+    /** Creates a cluster's first keyring, protected by its initial passphrase. */
     public static Unlocked create(
             UUID cluster,
             char[] passphrase,
@@ -177,10 +172,10 @@ public record Keyring(
     }
 
     /**
-     * Whether this keyring, found in a cluster state, replaces a copy on disk. A log is applied again from its start, so an earlier
-     * revision must not. But a copy that a later epoch does not have was lost in a failover, whatever its revision.
+     * Whether this keyring from the cluster state should replace the copy on disk. An earlier revision must not, because the
+     * log is replayed from its start. A later epoch always wins: a differing copy was lost in a failover.
      *
-     * @param of the epoch of that cluster state
+     * @param stateEpoch the epoch of the cluster state
      */
     public boolean supersedes(Keyring copy, Epoch of) {
         int later = of.compareTo(copy.epoch);
@@ -268,7 +263,7 @@ public record Keyring(
         return Base64.getEncoder().encodeToString(bytes);
     }
 
-    /** Never a slot. */
+    /** Omits the key slots. */
     @Override
     public String toString() {
         return "Keyring[" + revision + ", " + passphrases.keySet() + "]";
@@ -327,12 +322,11 @@ public record Keyring(
             this.secrets = secrets;
         }
 
-        /** As it is stored. */
         public Keyring keyring() {
             return keyring;
         }
 
-        /** Of the passphrase that opened it. */
+        /** Returns the name of the passphrase that unlocked the keyring. */
         public String name() {
             return name;
         }
@@ -350,7 +344,7 @@ public record Keyring(
                 try {
                     return opener.open(secret);
                 } catch (WrongPassphrase e) {
-                    // It may be from before a rotation.
+                    // The key may predate a rotation; try the older secrets.
                 } finally {
                     Arrays.fill(secret, '\0');
                 }
@@ -358,14 +352,13 @@ public record Keyring(
             throw new WrongPassphrase("No master secret of this keyring opens the key");
         }
 
-        /** With a passphrase added, or replaced. */
+        /** Replaces any passphrase of the same name. */
         public Unlocked with(String named, char[] passphrase, Author author, SecureRandom random) {
             SortedMap<String, Passphrase> next = new TreeMap<>(keyring.passphrases);
             next.put(named, secrets.getFirst().under(passphrase, author, random));
             return revised(next, author);
         }
 
-        /** With a passphrase removed. */
         public Unlocked without(String named, Author author) {
             SortedMap<String, Passphrase> next = new TreeMap<>(keyring.passphrases);
             next.remove(named);
@@ -385,7 +378,7 @@ public record Keyring(
                     secrets);
         }
 
-        /** With a new master secret, which only this passphrase opens. It takes the name of the one that opened the keyring. */
+        /** Generates a new master secret and makes {@code passphrase} the only one, under the name that unlocked the keyring. */
         public Unlocked rotated(
                 char[] passphrase, IssuerSealer issuer, Author author, SecureRandom random) {
             return withNewSecret(

@@ -22,7 +22,7 @@ final class ManifestChildRefs {
         return ids.size();
     }
 
-    /** The child of a number that {@link #check} has let pass. */
+    /** @param number a child index that has passed {@link #checkIndex} */
     Reference get(int number) {
         int at = Reference.KEY_BYTES * number;
         return Reference.of(
@@ -38,7 +38,6 @@ final class ManifestChildRefs {
         return number;
     }
 
-    /** Checks all of them. */
     void check(List<Integer> numbers) throws StoreException.Corrupt {
         for (int number : numbers) {
             check(number);

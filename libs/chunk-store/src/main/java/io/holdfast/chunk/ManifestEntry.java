@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param linkTarget of a symbolic link; empty for others
  * @param hardlink 0, or a positive number that entries of one inode share within the piece
  * @param device {@code st_rdev} of a device; 0 for others
- * @param holes ranges of a file that read as zeros and take no room; sorted, not touching each
+ * @param holes ranges of a file that read as zeros and take no space; sorted, not touching each
  *     other, at most {@link #MAX_HOLES}
  * @param content chunks of a file in order: the bytes between its holes, one after the other.
  *     Complete also when it was read back from a list that was split into nodes: it then fetches
@@ -29,7 +29,8 @@ import java.util.Optional;
  * @param offset where in its only chunk the bytes of a file begin: {@link #dataBytes()} of them are
  *     its own, the chunk may hold other files too. 0 for a file of more chunks, and for others
  * @param subtree node of a directory; empty for others
- * @param digest {@link #digestOf} a file that may share its chunk, whose id then says little about it; 0 when not given
+ * @param digest the {@link #digestOf} a file that may share its chunk, so that the chunk id does not identify its content; 0
+ *     when not given
  */
 @SuppressWarnings("ArrayRecordComponent") // names are bytes, and there are millions of them
 public record ManifestEntry(
@@ -45,12 +46,11 @@ public record ManifestEntry(
         int offset,
         Optional<Reference> subtree,
         long digest) {
-    /** More holes than that a file does not have here: the smaller ones are content. */
+    /** If a file has more holes, the smaller ones are stored as content. */
     public static final int MAX_HOLES = 1 << 16;
 
     private static final byte[] NOTHING = {};
 
-    /** What it is. */
     public enum Type {
         FILE,
         DIRECTORY,
@@ -64,7 +64,6 @@ public record ManifestEntry(
     /** A range of a file without content; {@code length} is positive. */
     public record Hole(long offset, long length) {}
 
-    /** Checks names and ranges, and that only what has a subtree or content gives one. */
     public ManifestEntry {
         holes = List.copyOf(holes);
         content = content instanceof ReferenceList ? content : List.copyOf(content);
@@ -120,7 +119,6 @@ public record ManifestEntry(
                 0);
     }
 
-    /** The same entry with this digest. */
     public ManifestEntry withDigest(long value) {
         return value == digest
                 ? this
@@ -139,7 +137,7 @@ public record ManifestEntry(
                         value);
     }
 
-    /** The digest of a file that consists of the first {@code length} of these bytes. */
+    /** Returns the digest of a file whose content is the first {@code length} bytes. */
     public static long digestOf(byte[] bytes, int length) {
         return ByteBuffer.wrap(Frame.id(bytes, 0, length).bytes()).getLong();
     }
@@ -165,7 +163,7 @@ public record ManifestEntry(
         return ByteBuffer.wrap(hash.digest(linkTarget)).getLong();
     }
 
-    /** A file of these chunks, without holes. */
+    /** Creates an entry for a file without holes. */
     public static ManifestEntry file(
             byte[] name,
             FileAttributes attributes,
@@ -175,7 +173,6 @@ public record ManifestEntry(
         return file(name, attributes, size, hardlink, List.of(), content, 0);
     }
 
-    /** A file. */
     public static ManifestEntry file(
             byte[] name,
             FileAttributes attributes,
@@ -237,7 +234,10 @@ public record ManifestEntry(
                 Optional.empty());
     }
 
-    /** The chunk that has this offset of the file's data, which counts no holes. Empty when the manifest has no lengths. Fetches no chunk. */
+    /**
+     * Finds the chunk that contains an offset into the file's data (holes excluded). Empty if the manifest has no chunk
+     * lengths. Fetches no data.
+     */
     public Optional<ChunkPosition> locate(long dataOffset) throws IOException {
         return content instanceof ReferenceList list
                 ? list.locate(dataOffset)
@@ -249,7 +249,7 @@ public record ManifestEntry(
         return dataBytes(size, holes);
     }
 
-    /** About how many bytes of memory it takes: a thousand as a rule, but attributes can make it millions. */
+    /** An estimate: typically 1 KB, but extended attributes can take megabytes. */
     public long memory() {
         long bytes = 1024L + linkTarget.length + 32L * holes.size();
         bytes += 2L * (attributes.user().length() + attributes.group().length());
@@ -323,7 +323,6 @@ public record ManifestEntry(
         return Objects.hash(Arrays.hashCode(name), type, size, attributes.modified());
     }
 
-    /** Type and name, for display. */
     @Override
     public String toString() {
         return type + " " + printable(name) + " (" + size + " bytes)";

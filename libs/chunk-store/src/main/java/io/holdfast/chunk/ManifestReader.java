@@ -32,48 +32,50 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the manifest of a data piece, node by node as it is walked; at most one node of each level
- * of a large directory is in memory. What a node says is checked (names that could leave the target
- * folder, order, types, sizes of ids), because restores write where it says.
+ * of a large directory is in memory. Every node is validated (names that could escape the target folder, order, types, id
+ * sizes), because it determines where a restore writes.
  *
  * <p>Thread-safe as far as its source is; an iterator or a content list belongs to one thread.
  */
 public final class ManifestReader {
-    /** Where nodes come from: fetched and opened by the caller. */
+    /** Fetches and decrypts manifest nodes. */
     public interface NodeSource {
-        /** What is in a NODE, see {@link FrameDecoder}. */
         FrameDecoder.Opened open(Reference node) throws IOException;
     }
 
     /** Checks whether there is enough memory to continue. Called from any thread. */
     public interface Room {
-        /** @param bytes that are about to be taken, at most @throws IOException to end the reading */
+        /**
+         * @param bytes an upper bound of the next allocation
+         * @throws IOException to abort reading
+         */
         void require(long bytes) throws IOException;
     }
 
     /**
-     * What the objects of one node may take in memory, in bytes. A writer makes 8,000 entries, or 8,000 numbers of
-     * chunks, at most; but two bytes can stand for an entry, and one for a number.
+     * Limits the parsed size of a node. A writer emits at most 8,000 entries or chunk numbers, but a crafted node can encode an
+     * entry in two bytes and a number in one.
      */
     static final long MAX_MEMORY = 25_000_000;
 
-    /** Of an entry, attribute or part, in bytes. */
+    /** The estimated heap size of a parsed entry, attribute or part. */
     static final int MESSAGE_BYTES = 250;
 
-    /** Of a name or a link's target, in bytes. No file system has longer ones, and spelling one out takes 16 times as much. */
+    /** Also applies to link targets. No file system allows more, and rendering a name takes 16 times its size. */
     static final int MAX_NAME_BYTES = 1 << 16;
 
-    /** Of one number in a list of them. */
+    /** The estimated heap size of one element of a number list. */
     private static final int NUMBER_BYTES = 8;
 
-    /** Levels of index nodes that a list can have; one with 4,096 parts each needs far fewer. */
+    /** With 4,096 parts per index node, a real list needs far fewer levels. */
     private static final int MAX_INDEX_LEVELS = 8;
 
     private static final Parser<Node> PARSER = DiscardUnknownFieldsParser.wrap(Node.parser());
 
-    /** A made-up node can take so many times what is reckoned for it: by short texts, or by lists that grow as they are parsed. */
+    /** A crafted node can exceed its estimate by this factor, through short strings or lists that grow during parsing. */
     private static final int WORST_CASE = 3;
 
-    /** Nodes that are reckoned at more bytes are parsed one at a time in a process, so that two do not count on the same room. */
+    /** Nodes with a larger estimate are parsed one at a time per process, so that two do not count on the same free memory. */
     private static final long LARGE_BYTES = 1 << 19;
 
     private static final Object LARGE = new Object();
@@ -81,26 +83,29 @@ public final class ManifestReader {
     private final NodeSource source;
     private final Room room;
 
-    /** A reader from {@code source}, for callers that retain little of what they read. */
+    /** Creates a reader without memory checks, for callers that retain little of what they read. */
     public ManifestReader(NodeSource source) {
         this(source, _ -> {});
     }
 
-    /** One that asks {@code room} before each node that it parses, and each entry of a walk. */
+    /** @param memoryGuard called before each node is parsed and each entry is returned */
     public ManifestReader(NodeSource source, Room room) {
         this.source = source;
         this.room = room;
     }
 
-    /** A node that was read and checked: its body, and what the numbers in it mean. */
+    /** A parsed and validated node, with the child references that its body indexes. */
     private record Read(Reference id, Node body, ManifestChildRefs children, long memory) {}
 
     /** The entries of a directory, in order of names. */
     public interface EntryIterator extends Iterator<ManifestEntry> {
-        /** About how many bytes the nodes that it holds now take; this changes as it moves. */
+        /** Estimates the size of the nodes that the iterator currently holds. */
         long memory();
 
-        /** For a comparison: where both have come to the end of a part, passes the following parts that they share, unread. */
+        /**
+         * If both iterators are at the end of a part, skips the following parts that they share without reading them. Speeds up
+         * comparisons.
+         */
         void skipSharedParts(EntryIterator other);
     }
 
@@ -118,12 +123,12 @@ public final class ManifestReader {
         return () -> new Entries(first);
     }
 
-    /** The same, for callers that must account for the memory they hold. */
+    /** Like {@link #entries}, for callers that must account for the memory they hold. */
     public EntryIterator iterator(Reference node) throws IOException {
         return (EntryIterator) entries(node).iterator();
     }
 
-    /** The entry of a directory that has this name. Of a large directory, it reads one node of each level. */
+    /** Looks up a directory entry by name, reading one node per index level. */
     public Optional<ManifestEntry> find(Reference directory, byte[] name) throws IOException {
         ByteString wanted = ByteString.copyFrom(name);
         Read at = node(directory);
@@ -164,7 +169,6 @@ public final class ManifestReader {
         return top;
     }
 
-    /** What a root node says about its backup. */
     public RootNotes notes(Reference root) throws IOException {
         Node node = node(root).body();
         return new RootNotes(
@@ -175,7 +179,7 @@ public final class ManifestReader {
                 List.copyOf(node.getTreeMethodsList()));
     }
 
-    /** Checks one node of any kind, with its entries, and gives all that it names. Reads no other node. */
+    /** Validates a node of any kind, including its entries, and returns its children. Reads no other node. */
     public List<Reference> children(Reference node) throws IOException {
         Read read = node(node);
         List<Entry> entries = read.body().getDirectory().getEntriesList();
@@ -188,7 +192,7 @@ public final class ManifestReader {
         return IntStream.range(0, read.children().size()).mapToObj(read.children()::get).toList();
     }
 
-    /** The nodes directly below a directory's: of its folders, or of its parts. Reads no other node. */
+    /** Returns the subfolder or part nodes directly below a directory node. Reads no other node. */
     public List<Reference> folders(Reference directory) throws IOException {
         Read read = node(directory);
         List<Reference> below = new ArrayList<>();
@@ -203,7 +207,11 @@ public final class ManifestReader {
         return below;
     }
 
-    /** Reads a NODE and checks its numbers. @throws StoreException.Corrupt when it is none */
+    /**
+     * Reads a NODE and validates its child indexes.
+     *
+     * @throws StoreException.Corrupt if it is not a valid NODE
+     */
     private Read node(Reference id) throws IOException {
         FrameDecoder.Opened opened = source.open(id);
         if (opened.kind() != FrameKind.NODE) {
@@ -260,7 +268,7 @@ public final class ManifestReader {
         }
     }
 
-    /** What the messages and numbers in a message will take, before there is an object for each. */
+    /** Estimates the parsed size of a protobuf message without parsing it. */
     private static long memory(CodedInputStream in, Descriptors.Descriptor type)
             throws IOException {
         long memory = 0;
@@ -371,7 +379,7 @@ public final class ManifestReader {
         return holes;
     }
 
-    /** A copy: an entry may wait long, and must not keep its node in memory. */
+    /** Returns a copy, so that a long-lived entry does not keep its node in memory. */
     private static List<Reference> inline(ManifestChildRefs children, Entry entry)
             throws StoreException.Corrupt {
         Reference[] chunks = new Reference[entry.getContentCount()];
@@ -534,15 +542,15 @@ public final class ManifestReader {
     }
 
     /**
-     * The chunks of a large file, read as the list is walked; one node of each level is kept, while there is memory: a restore has
-     * many files in progress.
+     * The chunk list of a large file, loaded lazily. One node per level is cached, softly, because a restore has many files in
+     * progress.
      */
     private final class SplitContent extends ReferenceList {
         private final Reference root;
         private final int size;
         private final List<SoftReference<Loaded>> path = new ArrayList<>();
 
-        /** The chunks for which the last node of the path was found; a walk needs no index for these. */
+        /** The range of chunks in the cached leaf node, which need no index lookup. */
         private long leafFrom;
 
         private long leafTo;

@@ -35,18 +35,18 @@ import java.util.Optional;
  * <p>Thread-safe as far as its sink is: it has no state of its own.
  */
 public final class ManifestWriter {
-    /** Where nodes go: named, sealed and sent by the caller. */
+    /** Encrypts and stores manifest nodes. */
     public interface NodeSink {
         /**
-         * Takes a node and answers the reference to it, which must depend on both arguments alone.
+         * Stores a node and returns its reference, which must depend only on the arguments.
          *
-         * @param plain its bytes, now the sink's
-         * @param children ids it refers to, each once; they were put before
+         * @param plain the node's bytes; the sink takes ownership
+         * @param children the distinct ids that it references, all stored earlier
          */
         Reference put(byte[] plain, List<ChunkId> children) throws IOException;
     }
 
-    /** Bounds of nodes; only tests use others. */
+    /** Size limits of nodes. Only tests use other than the defaults. */
     record Limits(
             int inlineChunks,
             int partMin,
@@ -65,7 +65,6 @@ public final class ManifestWriter {
     private final NodeSink sink;
     private final Limits limits;
 
-    /** A writer into {@code sink}. */
     public ManifestWriter(NodeSink sink) {
         this(sink, Limits.DEFAULT);
     }
@@ -96,10 +95,9 @@ public final class ManifestWriter {
     }
 
     /**
-     * Neighbouring entries of a directory, written by {@link #directory} as if they were all.
+     * A run of consecutive directory entries, written by {@link #writeDirectory} as a directory of their own.
      *
-     * @param entries how many; at least one
-     * @param firstName of the first one
+     * @param entries their count, at least one
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Slice(Reference node, long entries, byte[] firstName) {}
@@ -158,7 +156,7 @@ public final class ManifestWriter {
         return list.finish();
     }
 
-    /** Begins what {@link #sent} writes, for more references than memory holds. */
+    /** Starts a streaming form of {@link #writeSent}, for more references than fit in memory. */
     public SentList sentList() {
         return new SentList();
     }
@@ -170,7 +168,6 @@ public final class ManifestWriter {
 
         private SentList() {}
 
-        /** Adds a chunk or a node. */
         public void add(Reference reference) throws IOException {
             if (children.size() == limits.partMax) {
                 endNode();
@@ -183,7 +180,7 @@ public final class ManifestWriter {
             children = new Children();
         }
 
-        /** Writes the rest, and answers the root. */
+        /** Writes the remaining nodes and returns the root. */
         public Reference finish() throws IOException {
             endNode();
             return nodes.size() == 1 ? nodes.getFirst() : sent(nodes);
@@ -203,10 +200,10 @@ public final class ManifestWriter {
         }
     }
 
-    /** A part of a list, written; {@code bytes} is the length of its chunks, or 0. */
+    /** A written part of a list. {@code bytes} is the total length of its chunks, or 0. */
     private record Written(Reference node, long count, long bytes, ByteString firstName) {}
 
-    /** The lengths of these chunks; none unless all are known. */
+    /** Returns an empty list unless all lengths are known. */
     static List<Integer> lengths(List<Reference> chunks) {
         List<Integer> lengths = chunks.stream().map(Reference::length).toList();
         return lengths.contains(0) ? List.of() : lengths;
@@ -314,7 +311,7 @@ public final class ManifestWriter {
         return written;
     }
 
-    /** Puts index nodes until one node stands above all parts; answers the reference to it. */
+    /** Writes levels of index nodes until one node covers all parts, and returns its reference. */
     private Reference index(List<Written> parts, boolean ofDirectory) throws IOException {
         List<Written> level = parts;
         while (level.size() > 1) {
@@ -369,7 +366,7 @@ public final class ManifestWriter {
         return sink.put(plain, ids);
     }
 
-    /** The attributes of an entry, without what it refers to. */
+    /** Encodes an entry without its content and subtree references. */
     private static Entry.Builder stored(ManifestEntry entry) {
         FileAttributes attributes = entry.attributes();
         Entry.Builder stored =
@@ -390,7 +387,7 @@ public final class ManifestWriter {
                         .setDevice(entry.device())
                         .setOffset(entry.offset())
                         .setDigest(entry.digest());
-        // Names of one byte a char: the map's order is that of the bytes.
+        // Each char is one byte, so the map is already in byte order.
         attributes
                 .xattrs()
                 .forEach((name, value) ->
@@ -420,7 +417,7 @@ public final class ManifestWriter {
         };
     }
 
-    /** A hash of a name, to cut a list by: FNV-1a, then the finaliser of MurmurHash3, so that the low bits are good. */
+    /** Hashes a name to choose split points: FNV-1a, then the MurmurHash3 finalizer to mix the low bits. */
     public static long hash(byte[] name) {
         long h = 0xcbf29ce484222325L;
         for (byte b : name) {

@@ -12,31 +12,30 @@ public final class MarkQueue {
     private final FrameSet frames = new FrameSet();
     private int steps;
 
-    /** Adds a frame; nothing happens when it waits already. */
+    /** Adds a frame unless it is already queued. */
     public void add(int frame) {
         frames.add(frame);
     }
 
-    /** Told before the children of a node are looked up: a wide one is as much work as many steps. */
+    /** Call before looking up a node's children, since a wide node is as much work as many steps. */
     public static void before(int children) {
         if (children > TURN) {
             yieldIfVirtual();
         }
     }
 
-    /** Whether none waits. */
     public boolean isEmpty() {
         return frames.isEmpty();
     }
 
     /**
-     * Takes the newest one. A walk can last minutes, so the other threads of this process get their turn now and then.
+     * Removes and returns the newest frame. Yields periodically, because a walk can take minutes.
      *
-     * @throws IllegalStateException when none waits
+     * @throws IllegalStateException if the queue is empty
      */
     public int next() {
         if (isEmpty()) {
-            throw new IllegalStateException("No frame waits");
+            throw new IllegalStateException("The queue is empty");
         }
         if (++steps % TURN == 0) {
             yieldIfVirtual();
@@ -45,7 +44,7 @@ public final class MarkQueue {
     }
 
     /** The kernel preempts a platform thread by itself; on a busy machine, each yield would cost it a whole time slice. */
-    @SuppressWarnings("ThreadPriorityCheck") // virtual threads get no turn otherwise
+    @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted
     private static void yieldIfVirtual() {
         if (Thread.currentThread().isVirtual()) {
             Thread.yield();

@@ -11,7 +11,7 @@ final class MissingFrameCollector {
     private final IntPredicate visible;
     private final Set<ChunkId> missing = new LinkedHashSet<>();
 
-    /** @param visible whether the walk may know the frame of this number; any other counts as missing */
+    /** @param visible whether the walk may see a frame; invisible frames count as missing */
     MissingFrameCollector(ClientVisibleFrames.Frames frames, IntPredicate visible) {
         this.frames = frames;
         this.visible = visible;
@@ -27,7 +27,7 @@ final class MissingFrameCollector {
         return number;
     }
 
-    /** As {@link #require} for a stored NODE; for anything else -1, and nothing is noted or pinned. */
+    /** Like {@link #require} for a stored NODE. Otherwise returns -1 without recording or pinning anything. */
     int requireIfNode(ChunkId id) {
         int number = find(id);
         return number >= 0 && frames.kind(number) == FrameKind.NODE ? require(id) : -1;
@@ -43,12 +43,11 @@ final class MissingFrameCollector {
         missing.add(id);
     }
 
-    /** Whether an answer has no space for more ids. */
+    /** Whether the maximum number of ids per response is reached. */
     boolean isFull() {
         return missing.size() >= PieceCompletenessVerifier.MAX_MISSING;
     }
 
-    /** The missing frames, as many as an answer has room for. */
     List<ChunkId> list() {
         return missing.stream().limit(PieceCompletenessVerifier.MAX_MISSING).toList();
     }

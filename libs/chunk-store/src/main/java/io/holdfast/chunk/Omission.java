@@ -6,23 +6,20 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 
 /**
- * Something that a backup should have and lacks. The root node of its manifest lists them.
+ * A path that a backup failed to include, listed in the root node of its manifest.
  *
- * @param path below the backup's root, one char for each byte; empty for the root itself
- * @param reason for people
+ * @param path relative to the backup's root, one char per byte; empty for the root itself
+ * @param reason human-readable
  */
 public record Omission(String path, String reason) {
-    /** Drops slashes that separate no names. */
     public Omission {
         path = normalized(path);
     }
 
-    /** An omission at a path given as bytes. */
     public static Omission of(byte[] path, String reason) {
         return new Omission(new String(path, ISO_8859_1), reason);
     }
 
-    /** The path as a file system has it. */
     public byte[] pathBytes() {
         return path.getBytes(ISO_8859_1);
     }
@@ -33,7 +30,7 @@ public record Omission(String path, String reason) {
         return isWithin(path, other) || isWithin(other, path);
     }
 
-    /** The deepest path that is at or above those of both omissions. */
+    /** Returns the deepest common ancestor of both paths, which may be one of them. */
     public String commonPath(Omission other) {
         String common = path;
         while (!isWithin(other.path, common)) {

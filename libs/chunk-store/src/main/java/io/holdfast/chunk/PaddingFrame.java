@@ -7,12 +7,11 @@ import java.util.UUID;
  * it from another storage, and refuses it from a client.
  */
 public final class PaddingFrame {
-    /** "holdfast filler!" in ASCII: no UUID that is ever drawn. */
+    /** "holdfast filler!" in ASCII, which cannot collide with a random UUID. */
     private static final UUID DOMAIN = new UUID(0x686f6c6466617374L, 0x2066696c6c657221L);
 
     private PaddingFrame() {}
 
-    /** Whether a frame is one. */
     public static boolean is(Frame.Header frame) {
         return frame.domain().equals(DOMAIN);
     }

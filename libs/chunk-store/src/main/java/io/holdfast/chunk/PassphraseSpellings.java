@@ -13,9 +13,8 @@ public final class PassphraseSpellings {
 
     private PassphraseSpellings() {}
 
-    /** Opens something with one spelling. */
+    /** Attempts a decryption with one spelling. */
     public interface Opener<T, E extends Exception> {
-        /** What was sealed. */
         T open(char[] spelling) throws WrongPassphrase, E;
     }
 

@@ -12,18 +12,15 @@ import java.util.Set;
  * unchanged tree reads only its new nodes. Thread-safe.
  */
 public final class PieceCompletenessVerifier {
-    /** Most missing ids that one proof tells. */
     public static final int MAX_MISSING = 10_000;
 
-    /** A store, as a proof sees it: durable, undamaged frames with numbers. */
+    /** The durable, undamaged frames of a store, addressed by number. */
     public interface StoredFrames {
-        /** Number of the frame that holds {@code id}, or -1. The same one until {@code forget}. */
+        /** Returns the number of the frame, or -1. Stable until {@code invalidate}. */
         int number(ChunkId id);
 
-        /** Id of the frame with this number. */
         ChunkId id(int number);
 
-        /** Kind of the frame with this number. */
         FrameKind kind(int number);
 
         /** Child ids in the header of a NODE, after its bytes were verified. */
@@ -34,7 +31,7 @@ public final class PieceCompletenessVerifier {
     private long generation;
 
     /**
-     * Which ids below {@code root}, itself included, are not held; at most {@link #MAX_MISSING}.
+     * Returns the missing ids at or below {@code root}, at most {@link #MAX_MISSING}.
      *
      * @throws StoreException.Corrupt when a PIECE is below it, the root is no NODE, or a NODE's bytes
      *     are damaged
@@ -92,14 +89,14 @@ public final class PieceCompletenessVerifier {
         }
     }
 
-    /** How often proofs were forgotten. */
+    /** Returns how often the cache has been invalidated. */
     public long generation() {
         synchronized (proven) {
             return generation;
         }
     }
 
-    /** Forgets all proofs: a frame turned out to be damaged, or frames were removed. */
+    /** Clears the cached results, after a frame was found damaged or frames were removed. */
     public void forget() {
         synchronized (proven) {
             proven.clear();

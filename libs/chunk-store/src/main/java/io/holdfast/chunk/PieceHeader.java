@@ -31,13 +31,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The root's key is sealed with {@code HMAC-SHA-256(client's secret, domain || root id || all clear
  * fields)}: nobody without that secret can give the tree another name, time or owner, or a name another
- * tree. Clear also means unproven to whoever has no key: the id shows that the header is what was
+ * tree. Without a key the clear fields cannot be authenticated: the id shows that the header is what was
  * committed, not who wrote it.
  *
  * @param record the catalog's record, with the piece's id
  * @param job the job that made it
- * @param part whether it is what an interrupted backup had sent so far: kept for the backup that goes
- *     on with it, never restored
+ * @param part whether this is a partial backup, kept so that the next backup can resume from it and never restored
  * @param domain dedup domain of its chunks
  * @param chunking how its files were cut
  * @param root id of the manifest's root node, see {@link ManifestWriter#root}
@@ -61,12 +60,7 @@ public record PieceHeader(
     private static final String OTHER_SECRET =
             "the client's secret is another one, or a field was changed";
 
-    /**
-     * The header of a new piece.
-     *
-     * @param root to the root node
-     * @param keys of the client whose piece it is
-     */
+    /** Creates the header of a new piece, encrypting the key of {@code root} with the client's current secret. */
     public static PieceHeader seal(
             CatalogRecord record,
             UUID job,
@@ -95,13 +89,13 @@ public record PieceHeader(
     }
 
     /**
-     * The reference to the root node, by the client's own secret.
+     * Decrypts the root reference with the client's secret.
      *
      * @throws WrongKey when these are not the keys of the piece's client, or a field was changed
      */
     public Reference open(ClientKeys keys) throws WrongKey {
-        // Two sites that were cut off may both have used an epoch; one secret then has another
-        // number.
+        // Try every secret: partitioned sites may both have used an epoch, and one secret was then
+        // renumbered.
         for (int epoch : keys.epochs().reversed()) {
             byte[] key = cipher(Cipher.DECRYPT_MODE, keys.ownSecret(epoch), rootKey.toByteArray());
             if (key != null && key.length == Reference.KEY_BYTES) {
@@ -115,9 +109,9 @@ public record PieceHeader(
     }
 
     /**
-     * The reference to the root node, by the cluster's recovery key.
+     * Decrypts the root reference with the cluster's recovery key.
      *
-     * @throws WrongKey when it is another cluster's, or a field was changed
+     * @throws WrongKey if the key is another cluster's, or a field was changed
      */
     public Reference recover(PrivateKey recoveryKey) throws WrongKey {
         byte[] secret =
@@ -142,7 +136,7 @@ public record PieceHeader(
                 "Piece " + record.piece() + " of client " + record.clientName() + ": " + why);
     }
 
-    /** Seals or opens the root's key; null when it does not open. */
+    /** Encrypts or decrypts the root key; null if decryption fails. Wipes {@code secret}. */
     private byte @Nullable [] cipher(int mode, byte[] secret, byte[] in) {
         Mac mac = ClientKeys.mac(secret);
         mac.update("holdfast piece 2".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
@@ -206,7 +200,7 @@ public record PieceHeader(
         } catch (InvalidProtocolBufferException | FormatException e) {
             throw corrupt(e.getMessage());
         }
-        // One header, one frame: what does not print back the same is not ours.
+        // Each header has exactly one valid encoding.
         if (!Arrays.equals(piece.frame(), frame)) {
             throw corrupt("its bytes are not in canonical form");
         }

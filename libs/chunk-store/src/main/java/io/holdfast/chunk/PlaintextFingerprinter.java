@@ -52,10 +52,10 @@ final class PlaintextFingerprinter {
         return Arrays.copyOf(mac.doFinal(), ChunkSealer.FINGERPRINT_BYTES);
     }
 
-    /** Answers where in {@link #discarded} the tag ends. */
+    /** Returns the offset in {@link #scratch} at which the tag ends. */
     private int encrypt(byte[] plain, int offset, int length) {
         try {
-            // Java's cipher refuses one key and nonce twice running.
+            // Java's cipher rejects the same key and nonce twice in a row.
             cipher.init(Cipher.ENCRYPT_MODE, key, OTHER_NONCE);
             cipher.init(Cipher.ENCRYPT_MODE, key, NONCE);
             for (int from = 0; from < length; from += ChunkSealer.STEP_BYTES) {

@@ -20,7 +20,7 @@ public interface PoolMembership {
         return false;
     }
 
-    /** A frame from another member, where one has it whole; it is not kept. */
+    /** Fetches an intact copy of a frame from another member, without storing it. */
     default Optional<byte[]> fromOthers(ChunkId id) throws IOException {
         return Optional.empty();
     }
@@ -40,7 +40,7 @@ public interface PoolMembership {
         return true;
     }
 
-    /** Whether this member has a PIECE frame, and has not got its share of it; a sound pool may have such pieces. */
+    /** Whether this member has the PIECE frame but not its share of the chunks. This can happen in a healthy pool. */
     default boolean lacksShareOf(ChunkId piece) {
         return false;
     }
@@ -49,24 +49,25 @@ public interface PoolMembership {
     sealed interface Marking {}
 
     /**
-     * All that a root reaches must be here, and stays.
+     * Standalone marking: every reachable frame must be stored here, and is kept.
      *
-     * @param mayLack pieces of which it may have only a part, from the time of a pool: that part stays. It may block, and is asked
-     *     only of the pieces of a client of whom something is missing
-     * @param kinds what it takes to give up a piece; asked of the same ones
+     * @param mayBePartial whether a piece may be incomplete because the store was once in a pool; its stored part is kept. May
+     *     block; called only for clients with missing frames
+     * @param kinds how a broken piece can be expired; called for the same pieces
      */
     record Alone(Predicate<PieceHeader> mayLack, Function<PieceHeader, BrokenBackups.Kind> kinds)
             implements Marking {}
 
-    /** Not now: this member may not know all roots. */
+    /** Marking is postponed, because this member may not know all roots. */
     record Later(List<String> reasons) implements Marking {}
 
     /**
-     * The store has all nodes that any member has below a root. What they reach here stays, with one exception.
+     * Pooled marking: the store has every reachable node that any member has, and keeps the reachable frames that were not
+     * handed over.
      *
-     * @param handedOver PIECE frames of which every other member was just seen to have its share. Below these, chunks do not stay
-     *     for which {@code owns} is false
-     * @param kept frames below pieces that the store has had no space for: they stay, with all that they reach
+     * @param handedOver PIECE frames of which every other member was just seen to have its share. Below these, only chunks that
+     *     match {@code owns} are kept
+     * @param kept extra roots: frames of pieces for which the store had no space
      */
     record Shared(Predicate<ChunkId> owns, Set<ChunkId> handedOver, FrameSet kept)
             implements Marking {}

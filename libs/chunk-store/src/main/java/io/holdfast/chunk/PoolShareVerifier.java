@@ -24,38 +24,38 @@ import java.util.stream.IntStream;
  * anything and all digests match. Reads each node once; caches nothing.
  */
 public final class PoolShareVerifier {
-    /** The nodes have a digest for each first byte of their ids, so that a difference is found by asking for few of them. */
+    /** Nodes are digested in buckets by the first byte of their id, so that locating a difference lists only a few nodes. */
     public static final int BUCKETS = 256;
 
-    /** Most nodes that an answer names. */
     public static final int MAX_TOLD = 100_000;
 
     private PoolShareVerifier() {}
 
     /**
-     * What a member is asked.
+     * A verification request to one member.
      *
-     * @param owns whether a frame is its to have
-     * @param salt of the digests; no client knows it, so none can make two sets of nodes look alike
-     * @param tell buckets whose nodes are to be named
+     * @param owns whether the member is responsible for a frame
+     * @param salt for the digests; unknown to clients, so they cannot craft collisions
+     * @param bucketsToList buckets whose node ids are to be returned
      */
     public record Request(Predicate<ChunkId> owns, UUID salt, BitSet tell) {}
 
     /**
-     * What it answers.
+     * A member's verification result.
      *
-     * @param missing of its own frames, and nodes that it cannot read; at most {@link PieceCompletenessVerifier#MAX_MISSING}
-     * @param digests one for each bucket
-     * @param nodes how many it has walked
-     * @param told those of them that were asked for
+     * @param missing its missing frames and unreadable nodes; at most {@link PieceCompletenessVerifier#MAX_REPORTED_MISSING}
+     * @param digests one per bucket
+     * @param nodes the number of nodes walked
+     * @param listedNodes the walked nodes in the requested buckets
      */
     public record Answer(
             List<ChunkId> missing, List<Long> digests, long nodes, List<ChunkId> told) {}
 
     /**
-     * Walks below a root, and pins the nodes and the member's own chunks. For who may know all that the store holds.
+     * Walks a manifest, pinning its nodes and this member's chunks. Only for callers that may see the whole store.
      *
-     * @throws StoreException.Corrupt when the root is no NODE, or a PIECE is below it; said by the owner of that frame
+     * @throws StoreException.Corrupt if the root is not a NODE or a PIECE is below it; thrown on the member that owns that
+     *     frame
      */
     public static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, Request question)
             throws IOException {
@@ -141,7 +141,7 @@ public final class PoolShareVerifier {
         }
     }
 
-    /** What any member has named as missing. */
+    /** Returns the frames that any member reported missing. */
     public static List<ChunkId> missing(Collection<Answer> answers) {
         return answers.stream()
                 .flatMap(answer -> answer.missing().stream())
@@ -166,7 +166,7 @@ public final class PoolShareVerifier {
         return buckets;
     }
 
-    /** The nodes that some members have named, and not all. */
+    /** Returns the nodes that some members listed, but not all. */
     public static List<ChunkId> unshared(Collection<Answer> answers) {
         Map<ChunkId, Integer> named = new LinkedHashMap<>();
         answers.forEach(answer -> answer.told().forEach(id -> named.merge(id, 1, Integer::sum)));

@@ -22,10 +22,9 @@ public final class ReachableFrames {
     @FunctionalInterface
     public interface Graph {
         /**
-         * Numbers of the frames that this one names: a PIECE its root, a NODE its children, a DATA none.
-         * Children that the store does not hold are left out.
+         * Returns the numbers of a frame's children, omitting those that are not stored.
          *
-         * @throws IOException when it cannot be read: what it names is unknown, and the mark must fail
+         * @throws IOException if the frame is unreadable, in which case the mark must fail
          */
         int[] children(int frame) throws IOException;
     }
@@ -35,7 +34,6 @@ public final class ReachableFrames {
         walk(roots.stream().iterator(), graph, frame -> add(frame, reached));
     }
 
-    /** The same of one root. */
     public static void from(int root, Graph graph, BitSet reached) throws IOException {
         walk(IntStream.of(root).iterator(), graph, frame -> add(frame, reached));
     }
@@ -46,21 +44,22 @@ public final class ReachableFrames {
         return isNew;
     }
 
-    /** The same for a walk that sees a small part of the store. */
+    /** Marks into a sparse set, for walks that cover a small part of the store. */
     public static void from(int[] roots, Graph graph, FrameSet reached) throws IOException {
         walk(Arrays.stream(roots).iterator(), graph, reached::add);
     }
 
-    /** A {@link Graph} that tells of the children which it leaves out. */
+    /** A {@link Graph} that also reports missing children. */
     @FunctionalInterface
     public interface GraphWithGaps {
-        /** As {@link Graph#children}; runs {@code missing} if there are more. */
+        /** Like {@link Graph#children}; runs {@code onMissing} if a child is not stored. */
         int[] children(int frame, Runnable missing) throws IOException;
     }
 
     /**
-     * The roots below which a frame is missing, also those that share the node which names it. Reads every node at least twice: a
-     * pass goes up the numbers, as children are normally stored first. A root far above children that came later may be left out.
+     * Returns the roots that reach a missing frame, including through shared nodes. Reads every node at least twice, in
+     * ascending passes, as children are normally stored first. May miss a root many levels above children that were stored
+     * later.
      */
     public static BitSet incomplete(BitSet roots, GraphWithGaps graph) throws IOException {
         BitSet broken = new BitSet();
@@ -84,7 +83,7 @@ public final class ReachableFrames {
         return broken;
     }
 
-    /** @param reach notes a frame, and says whether it was new */
+    /** @param visit marks a frame and returns whether it was unmarked */
     private static void walk(PrimitiveIterator.OfInt roots, Graph graph, IntPredicate reach)
             throws IOException {
         MarkQueue waiting = new MarkQueue();

@@ -19,7 +19,7 @@ public final class ReadOnlyStoreView implements ChunkStore {
     private final UUID session = UUID.randomUUID();
     private final LogPosition end;
 
-    /** The present moment of a store, which stays the caller's. */
+    /** Captures the store's current durable position. The caller closes {@code store}. */
     public ReadOnlyStoreView(ChunkStore store) {
         this.store = store;
         this.end = store.durableEnd();
@@ -58,7 +58,7 @@ public final class ReadOnlyStoreView implements ChunkStore {
                 throw readOnly();
             }
 
-            // All sessions of this view have their pins together.
+            // Pins are shared by all sessions of this view.
             @Override
             public long pinBytes() {
                 return 0;
@@ -95,11 +95,11 @@ public final class ReadOnlyStoreView implements ChunkStore {
                 "Refused to write into the store: a rehearsal sees it read-only");
     }
 
-    /** Harmless: what a session of the view pinned goes with the view. */
+    /** Does nothing: pins are released when the view is closed. */
     @Override
     public void release(UUID other) {}
 
-    /** In a pool, also what only the other members have. Never what only the other site has. */
+    /** Falls back to other pool members, but never to the other site. */
     @Override
     public byte[] read(ChunkId id) throws IOException {
         try {
@@ -150,7 +150,7 @@ public final class ReadOnlyStoreView implements ChunkStore {
         return store.usage();
     }
 
-    /** Ends the pins; the store stays open. */
+    /** Releases the pins; the store stays open. */
     @Override
     public void close() {
         store.release(session);

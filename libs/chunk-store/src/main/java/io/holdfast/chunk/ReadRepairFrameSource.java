@@ -11,7 +11,7 @@ public final class ReadRepairFrameSource extends ClientVisibleFrames.ForwardingF
     private final FrameRepairer repairer;
     private final FrameRepairer.Budget budget;
 
-    /** Lends what {@code lent} does; frames that were not here are kept as far as {@code budget} has room. */
+    /** @param budget limits how many fetched frames are stored locally */
     public ReadRepairFrameSource(
             ClientVisibleFrames.Frames lent, FrameRepairer repairer, FrameRepairer.Budget budget) {
         super(lent);
@@ -33,7 +33,7 @@ public final class ReadRepairFrameSource extends ClientVisibleFrames.ForwardingF
         try {
             var _ = repairer.mend(ids, budget);
         } catch (IOException e) {
-            // Each is asked for again when it is read.
+            // Each frame is fetched again when it is read.
         }
     }
 

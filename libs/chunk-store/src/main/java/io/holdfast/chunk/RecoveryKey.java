@@ -30,7 +30,6 @@ public final class RecoveryKey {
         this.privateKey = privateKey;
     }
 
-    /** A new key. */
     public static RecoveryKey create(SecureRandom random) {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
@@ -42,7 +41,7 @@ public final class RecoveryKey {
         }
     }
 
-    /** The key as it appears in the cluster state. The caller wipes the passphrase. */
+    /** Encrypts this key with a passphrase, for the cluster state. The caller wipes the passphrase. */
     public byte[] sealed(UUID domain, char[] passphrase, SecureRandom random) {
         return sealed(both ->
                 KeySlot.sealWithPassphrase(
@@ -53,7 +52,7 @@ public final class RecoveryKey {
                         random));
     }
 
-    /** The same in a cluster that has a keyring. */
+    /** Encrypts this key with the keyring's master secret, for the cluster state. */
     public byte[] sealed(UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
         return sealed(both ->
                 KeySlot.sealWithMasterSecret(
@@ -82,10 +81,10 @@ public final class RecoveryKey {
     }
 
     /**
-     * Opens what {@link #sealed} made.
+     * Decrypts the result of {@link #seal}.
      *
-     * @throws WrongPassphrase when the passphrase does not, or the slot was changed
-     * @throws FormatException when it is no recovery key of that domain
+     * @throws WrongPassphrase if the passphrase is wrong, or the slot was changed
+     * @throws FormatException if the slot is not a recovery key of that domain
      */
     public static RecoveryKey open(UUID domain, byte[] slot, char[] passphrase)
             throws WrongPassphrase {
@@ -108,17 +107,15 @@ public final class RecoveryKey {
         }
     }
 
-    /** What clients seal for. */
     public PublicKey publicKey() {
         return publicKey;
     }
 
-    /** What opens it. */
     public PrivateKey privateKey() {
         return privateKey;
     }
 
-    /** Never a key. */
+    /** Omits the key material. */
     @Override
     public String toString() {
         return "RecoveryKey";

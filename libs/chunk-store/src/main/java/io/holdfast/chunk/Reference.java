@@ -10,7 +10,6 @@ import java.util.Arrays;
  * <p>Immutable; equal by id and key, which determine the length.
  */
 public final class Reference {
-    /** Bytes of a content key. */
     public static final int KEY_BYTES = 32;
 
     private final ChunkId id;
@@ -23,12 +22,15 @@ public final class Reference {
         this.key = key;
     }
 
-    /** A reference to the frame {@code id}. @throws FormatException unless the key has 32 bytes */
+    /**
+     * Copies the key.
+     *
+     * @throws FormatException unless the key has 32 bytes
+     */
     public static Reference of(ChunkId id, byte[] key) {
         return of(id, key, 0, key.length);
     }
 
-    /** The same, with a key that is a range of an array; copied. */
     public static Reference of(ChunkId id, byte[] key, int offset, int length) {
         if (length != KEY_BYTES) {
             // The bytes themselves never go into a message.
@@ -37,12 +39,12 @@ public final class Reference {
         return new Reference(id, Arrays.copyOfRange(key, offset, offset + length), 0);
     }
 
-    /** The same reference to a chunk of so many plain bytes; 0 when that is unknown. */
+    /** @param plainBytes the plaintext length of the chunk; 0 if unknown */
     public Reference withLength(int plainBytes) {
         return plainBytes == length ? this : new Reference(id, key, plainBytes);
     }
 
-    /** The plain bytes of the chunk; 0 when unknown. A manifest has them only for files of several chunks, from release 0.3 on. */
+    /** Returns the plaintext length; 0 if unknown. A manifest records it only for files of several chunks, from release 0.3 on. */
     public int length() {
         return length;
     }
@@ -57,7 +59,6 @@ public final class Reference {
         return key.clone();
     }
 
-    /** Writes the content key into {@code target} at {@code offset}. */
     public void copyKeyTo(byte[] target, int offset) {
         System.arraycopy(key, 0, target, offset, KEY_BYTES);
     }

@@ -7,7 +7,6 @@ import java.util.Optional;
 
 /** An immutable list of references that is read as it is walked, and that a {@link ManifestEntry} therefore does not copy. */
 public abstract class ReferenceList extends AbstractList<Reference> {
-    /** For a list that knows where its references are. */
     protected ReferenceList() {}
 
     /** References that determine the whole list, and are known without fetching. */

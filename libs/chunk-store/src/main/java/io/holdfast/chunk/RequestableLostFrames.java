@@ -16,7 +16,7 @@ final class RequestableLostFrames {
     private final byte[] salt = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
     private final int most;
 
-    /** At most half full; 0 is a free place. */
+    /** An open-addressing hash table, at most half full; 0 marks a free slot. */
     private long[] table = new long[16];
 
     private int count;
@@ -56,7 +56,7 @@ final class RequestableLostFrames {
         return (long) Long.BYTES * table.length;
     }
 
-    /** Where it is, or would be. */
+    /** Returns the slot that holds the hash, or the free slot where it belongs. */
     private int place(long hash) {
         int mask = table.length - 1;
         int place = (int) hash & mask;

@@ -3,7 +3,7 @@ package io.holdfast.chunk;
 import java.util.List;
 
 /**
- * What the root node of a manifest says about its backup. Releases before 0.4 wrote none.
+ * Backup metadata in the root node of a manifest. Releases before 0.4 wrote none.
  *
  * @param treeMethods the packages that fetched remote trees, each as {@code NAME VERSION}
  */

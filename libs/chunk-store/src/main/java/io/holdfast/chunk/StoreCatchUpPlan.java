@@ -14,7 +14,6 @@ import java.util.Set;
  * @param damaged frames that the target lacks and the source has only in a damaged form
  */
 public record StoreCatchUpPlan(List<TailEntry> frames, long bytes, List<TailEntry> damaged) {
-    /** Copies the lists. */
     public StoreCatchUpPlan {
         frames = List.copyOf(frames);
         damaged = List.copyOf(damaged);

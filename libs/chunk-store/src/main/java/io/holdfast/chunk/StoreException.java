@@ -12,9 +12,8 @@ public abstract sealed class StoreException extends IOException {
         super(message, cause);
     }
 
-    /** Bytes disagree with their identity: repair from another replica. Names chunk, pack, offset. */
+    /** Bytes do not match their id and need repair from a replica. The message names chunk, pack and offset. */
     public static final class Corrupt extends StoreException {
-        /** With a message that names the chunk, the pack and the offset. */
         public Corrupt(String message) {
             super(message);
         }
@@ -22,36 +21,31 @@ public abstract sealed class StoreException extends IOException {
 
     /** A frame that the store does not hold. */
     public static final class Missing extends StoreException {
-        /** With a message that names the chunk. */
         public Missing(String message) {
             super(message);
         }
     }
 
-    /** No space left, or no file to open: refused, nothing acknowledged is lost, works again when there is. */
+    /** Out of disk space or file descriptors. Nothing acknowledged is lost, and the operation can be retried later. */
     public static final class Full extends StoreException {
-        /** With a message that says what is kept free. */
         public Full(String message) {
             super(message);
         }
 
-        /** With a message that names the folder and what was needed. */
         public Full(String message, Throwable cause) {
             super(message, cause);
         }
     }
 
-    /** A view that takes no writes was asked to write: certainly not done. */
+    /** A write was refused and has had no effect. */
     public static final class ReadOnly extends StoreException {
-        /** With a message that says whose view it is. */
         public ReadOnly(String message) {
             super(message);
         }
     }
 
-    /** An I/O error after which the store has closed its pack: what was not acknowledged is unknown. */
+    /** An I/O error made the store close its pack. The state of unacknowledged frames is unknown. */
     public static final class Failed extends StoreException {
-        /** With a message that names the file. */
         public Failed(String message, Throwable cause) {
             super(message, cause);
         }

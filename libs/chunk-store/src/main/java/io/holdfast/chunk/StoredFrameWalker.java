@@ -12,12 +12,11 @@ public final class StoredFrameWalker {
     private final FrameSet seen = new FrameSet();
     private final MarkQueue waiting = new MarkQueue();
 
-    /** With nothing to visit yet. */
     public StoredFrameWalker(PieceCompletenessVerifier.StoredFrames store) {
         this.store = store;
     }
 
-    /** Lets a frame be visited, unless it was before. Answers whether the store holds it. */
+    /** Queues a frame unless it was seen before. Returns whether the store holds it. */
     public boolean add(ChunkId id) {
         int number = store.number(id);
         if (number >= 0 && seen.add(number)) {
@@ -26,7 +25,6 @@ public final class StoredFrameWalker {
         return number >= 0;
     }
 
-    /** Whether a frame waits. */
     public boolean hasNext() {
         return !waiting.isEmpty();
     }

@@ -12,7 +12,6 @@ import io.holdfast.standard.FormatException;
 public record Timestamp(long seconds, int nanos) implements Comparable<Timestamp> {
     private static final int SECOND = 1_000_000_000;
 
-    /** Checks the range of the nanoseconds. */
     public Timestamp {
         if (nanos < 0 || nanos >= SECOND) {
             throw new FormatException(
@@ -20,7 +19,7 @@ public record Timestamp(long seconds, int nanos) implements Comparable<Timestamp
         }
     }
 
-    /** The time that many nanoseconds after 1970, or before it. */
+    /** Converts nanoseconds since 1970, which may be negative. */
     public static Timestamp ofNanos(long nanos) {
         return new Timestamp(Math.floorDiv(nanos, SECOND), Math.floorMod(nanos, SECOND));
     }
@@ -32,7 +31,7 @@ public record Timestamp(long seconds, int nanos) implements Comparable<Timestamp
                 : Long.compare(seconds, other.seconds);
     }
 
-    /** Microseconds since 1970, rounded down; the first or last there are when it is beyond them. */
+    /** Returns microseconds since 1970, rounded down and saturating on overflow. */
     public long micros() {
         long limit = Long.MAX_VALUE / 1_000_000 - 1;
         if (seconds > limit) {

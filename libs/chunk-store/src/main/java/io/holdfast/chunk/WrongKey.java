@@ -4,7 +4,6 @@ package io.holdfast.chunk;
 public final class WrongKey extends Exception {
     private static final long serialVersionUID = 2;
 
-    /** With a message that says what could not be opened. */
     public WrongKey(String message) {
         super(message);
     }

@@ -15,7 +15,7 @@ public enum AccessKeySource {
         this.description = description;
     }
 
-    /** For messages, after "from". */
+    /** Returns a phrase that follows "from" in a message. */
     public String description() {
         return description;
     }

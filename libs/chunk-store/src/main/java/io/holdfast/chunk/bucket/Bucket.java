@@ -17,10 +17,10 @@ import java.util.function.Consumer;
  * Implementations must pass {@code BucketContractTest}.
  */
 public interface Bucket extends Closeable {
-    /** The most bytes that one request carries. */
+    /** The maximum payload of one request. */
     int PART_BYTES = 8 << 20;
 
-    /** In the place of a version: the newest one, or the only one where the bucket keeps no versions. */
+    /** Selects the latest version of an object, or the only one in an unversioned bucket. */
     String NEWEST = "";
 
     /** Asks the server what it can do; writes and deletes a small object for that. */
@@ -29,7 +29,7 @@ public interface Bucket extends Closeable {
     /** Asks the server whether the bucket has object lock now; writes nothing. */
     boolean hasObjectLock() throws IOException;
 
-    /** Where this process looks for the access key; asks the bucket nothing. */
+    /** Returns where this process looks for the access key. Sends no request to the bucket. */
     AccessKeySource keySource();
 
     /**
@@ -41,17 +41,16 @@ public interface Bucket extends Closeable {
      */
     String create(String key, long bytes, Content source) throws IOException;
 
-    /** Somebody else has written an object with the key of a new one. */
+    /** The key already holds an object with different content. */
     final class KeyExists extends IOException {
         private static final long serialVersionUID = 1;
 
-        /** Of this key. */
         public KeyExists(String key) {
             super("Somebody else has written the object " + key + ": change the bucket's key");
         }
     }
 
-    /** Writes a small object in the place of the one that has this key. */
+    /** Writes a small object, overwriting any with the same key. */
     void replace(String key, byte[] bytes) throws IOException;
 
     /** Up to {@code length} bytes from {@code offset} on; fewer only where the object ends. */
@@ -75,7 +74,7 @@ public interface Bucket extends Closeable {
     /**
      * The features that the server supports for a bucket.
      *
-     * @param conditionalPuts it refuses to write over an object when it is told to
+     * @param conditionalPuts a write can be made conditional on the key being unused
      * @param locks the bucket has object lock
      */
     record Capabilities(boolean conditionalPuts, boolean locks) {}
@@ -87,22 +86,22 @@ public interface Bucket extends Closeable {
      */
     record Item(String key, String version, long bytes, Instant written) {}
 
-    /** Requests, each try counted; those of them that failed; and the bytes of objects in both directions. */
+    /** Request and payload byte counters. Each retry counts as a request. */
     record Traffic(long requests, long failures, long bytesWritten, long bytesRead) {}
 
-    /** The bytes of an object that is written; asked from one thread, by rising offset. */
+    /** The content of an upload. Read by one thread, in ascending offsets. */
     interface Content {
         /** Fills {@code target} with the bytes from {@code offset} on. */
         void read(long offset, byte[] target) throws IOException;
 
-        /** What one request carries from {@code offset} on, of an object of {@code bytes}. */
+        /** Returns the payload of the request that starts at {@code offset}. */
         default byte[] part(long offset, long bytes) throws IOException {
             byte[] part = new byte[(int) Math.min(PART_BYTES, bytes - offset)];
             read(offset, part);
             return part;
         }
 
-        /** Whether a stored object, which has {@code bytes} too, has this content. */
+        /** Whether a stored object of the same size has this content. */
         default boolean matches(Bucket bucket, String key, String version, long bytes)
                 throws IOException {
             for (long at = 0; at < bytes; at += PART_BYTES) {
@@ -113,16 +112,14 @@ public interface Bucket extends Closeable {
             return true;
         }
 
-        /** These bytes. */
         static Content of(byte[] bytes) {
             return (offset, target) ->
                     System.arraycopy(bytes, (int) offset, target, 0, target.length);
         }
     }
 
-    /** Opens buckets. */
     interface Opener {
-        /** The adapter that this program has for a location; it is looked for, and loaded, only when a bucket is opened. */
+        /** Finds the adapter for a location with {@link ServiceLoader}, only when a bucket is opened. */
         Opener INSTALLED =
                 settings ->
                         ServiceLoader.load(Opener.class).stream()
@@ -133,7 +130,6 @@ public interface Bucket extends Closeable {
                                         new IOException("This program has no object storage in it"))
                                 .open(settings);
 
-        /** Whether it is the adapter for a location. */
         default boolean opens(BucketLocation location) {
             return true;
         }

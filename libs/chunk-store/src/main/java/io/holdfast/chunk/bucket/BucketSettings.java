@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
  * @param credentials a file with the access key, read again when it changes; empty: those of the machine
  * @param authorities a PEM file with the certificates to trust; empty: those of the Java runtime
  * @param tail how long an acknowledged frame may wait for its pack to fill before it goes to the bucket
- * @param cacheBytes of the newest packs stay whole on the disk after they have reached the bucket
- * @param scrub how often all is read back from the bucket
+ * @param cacheBytes how much of the newest packs stays on disk after upload
+ * @param scrub how often all data is read back from the bucket
  */
 public record BucketSettings(
         BucketLocation location,
@@ -37,7 +37,6 @@ public record BucketSettings(
     private static final Pattern ENDPOINT =
             Pattern.compile("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:[0-9]{1,5})?/?");
 
-    /** Checks every field. */
     public BucketSettings {
         endpoint.ifPresent(uri -> endpoint(uri.toString()));
         if (!REGION.matcher(region).matches()) {
@@ -54,14 +53,14 @@ public record BucketSettings(
         }
     }
 
-    /** Reads the address of a server. The message of a refusal leaves out what may be a password in it. */
+    /** Parses a server address. The error message omits anything that may be a password. */
     public static URI endpoint(String text) {
         try {
             if (ENDPOINT.matcher(text).matches()) {
                 return new URI(text).parseServerAuthority();
             }
         } catch (URISyntaxException _) {
-            // Refused below, in the same words.
+            // Reported below.
         }
         throw new FormatException(
                 "endpoint",
@@ -70,7 +69,7 @@ public record BucketSettings(
                 "https://HOST[:PORT] or http://HOST[:PORT], without a bucket or a key in it");
     }
 
-    /** The text of the file. */
+    /** Returns the content of the {@code BUCKET} file. */
     public String text() {
         return String.join(
                         "\n",

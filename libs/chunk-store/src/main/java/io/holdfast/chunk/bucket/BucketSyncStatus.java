@@ -6,10 +6,10 @@ import java.util.Optional;
 /**
  * The progress of a store's upload to its bucket.
  *
- * @param trouble why the last try to bring the bucket up to date has failed
- * @param waitingBytes of packs that are on the store's disk alone
+ * @param trouble present if the last upload attempt failed
+ * @param waitingBytes size of the packs that are not uploaded yet
  * @param waitingSince when the oldest full pack among them was written
- * @param storedBytes of the objects that hold the store's packs now
+ * @param storedBytes size of the current pack objects
  * @param traffic since the store was opened
  */
 public record BucketSyncStatus(
@@ -18,6 +18,6 @@ public record BucketSyncStatus(
         Optional<Instant> waitingSince,
         long storedBytes,
         Bucket.Traffic traffic) {
-    /** What went wrong last, in a sentence, and since when no try has succeeded. */
+    /** The last error message, and the time since which all attempts have failed. */
     public record Trouble(String why, Instant since) {}
 }

@@ -6,7 +6,7 @@ import java.util.function.IntPredicate;
 final class BinarySearch {
     private BinarySearch() {}
 
-    /** The first of {@code [from, to)} that passes a test which all after it pass as well; {@code to} for none. */
+    /** Returns the first index in {@code [from, to)} that satisfies a monotonic predicate, or {@code to} if none does. */
     static int first(int from, int to, IntPredicate test) {
         int low = from;
         int high = to;

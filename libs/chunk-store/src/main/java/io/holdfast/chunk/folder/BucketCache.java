@@ -18,10 +18,10 @@ import java.util.concurrent.Semaphore;
  * large parallel requests. Requests run on their own threads, so interrupting a reader cancels none. Thread-safe.
  */
 final class BucketCache {
-    /** What one request fetches for a reader who reads in order. */
+    /** The request size for sequential reads. */
     static final int SPAN_BYTES = 4 << 20;
 
-    /** The least that one fetches. */
+    /** The minimum request size, and the unit of caching. */
     static final int BLOCK_BYTES = 256 << 10;
 
     private static final int SPAN = SPAN_BYTES / BLOCK_BYTES;
@@ -44,7 +44,7 @@ final class BucketCache {
      * Copies {@code length} bytes of an object into {@code target}.
      *
      * @param objectBytes how long the object should be
-     * @param readsOn false for a reader who jumps, and so has no use for the next bytes
+     * @param readsOn false for random access
      * @throws EOFException when it ends before these bytes do
      */
     void read(
@@ -97,7 +97,7 @@ final class BucketCache {
         return blocks.containsKey(new Block(object, number));
     }
 
-    /** These blocks, there or coming; one request for each run of absent ones. */
+    /** Returns a future per block, starting one request for each run of uncached blocks. */
     private List<CompletableFuture<byte[]>> request(ObjectVersion object, long first, long end) {
         List<CompletableFuture<byte[]>> wanted = new ArrayList<>();
         for (long number = first; number < end; ) {
@@ -149,7 +149,6 @@ final class BucketCache {
         }
     }
 
-    /** Forgets all, so that later reads see what the bucket has now. */
     synchronized void clear() {
         blocks.clear();
     }

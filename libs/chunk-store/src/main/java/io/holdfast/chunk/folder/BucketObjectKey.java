@@ -21,7 +21,6 @@ record BucketObjectKey(Kind kind, int pack, long round, String owner) {
     private static final Pattern KEY =
             Pattern.compile("[a-z]+/([01][0-9]{9})-([0-9]{10,18})-([0-9a-f]{8})\\.([a-z]+)");
 
-    /** What an object holds. */
     enum Kind {
         PACK("packs/"),
         MAP("packs/"),
@@ -44,7 +43,7 @@ record BucketObjectKey(Kind kind, int pack, long round, String owner) {
                 Locale.ROOT, "%s%010d-%010d-%s.%s", kind.folder, pack, round, owner, suffix);
     }
 
-    /** Empty for a key that no store has made. */
+    /** Returns empty if the key is not in a store's format. */
     static Optional<BucketObjectKey> parse(String key) {
         Matcher parts = KEY.matcher(key);
         if (parts.matches()) {

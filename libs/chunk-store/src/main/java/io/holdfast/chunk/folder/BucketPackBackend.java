@@ -42,7 +42,7 @@ final class BucketPackBackend implements PackBackend {
     private volatile @Nullable Bucket bucket;
     private boolean closed;
 
-    /** The home in a store's folder; touches no file, and opens the bucket when it is first needed. */
+    /** Does no I/O; the bucket is opened on first use. */
     BucketPackBackend(
             Path folder,
             DiskIo disk,
@@ -77,7 +77,7 @@ final class BucketPackBackend implements PackBackend {
         return open == null ? new Bucket.Traffic(0, 0, 0, 0) : open.traffic();
     }
 
-    /** Only a pack whose index was lost is opened again after its seal; it comes back from the bucket first. */
+    /** A sealed pack is reopened only if its index was lost. It is downloaded from the bucket first. */
     @Override
     public Appender appendTo(int pack, long length) throws IOException {
         if (maps.of(pack).isInBucket()) {
@@ -88,7 +88,7 @@ final class BucketPackBackend implements PackBackend {
         return file;
     }
 
-    /** Fills the holes of the file in place: where it has bytes, they are written over with themselves. */
+    /** Fills the holes of the local file in place; existing bytes are rewritten unchanged. */
     private void bringBack(int pack, long length) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(local.packName(pack), "rw")) {
             for (ByteRange part : maps.of(pack).kept.within(0, length)) {
@@ -137,14 +137,13 @@ final class BucketPackBackend implements PackBackend {
         readAnywhere(pack, offset, target, true);
     }
 
-    /** From the file, or else from the bucket. */
     private void readAnywhere(int pack, long offset, byte[] target, boolean readsOn)
             throws IOException {
         PackLocationMap map = maps.of(pack);
         while (true) {
             if (isHere(map, offset, target.length)) {
                 local.read(pack, offset, target);
-                map = maps.of(pack); // the uploader may have made holes meanwhile
+                map = maps.of(pack); // the uploader may have punched holes meanwhile
                 if (isHere(map, offset, target.length)) {
                     return;
                 }
@@ -154,7 +153,7 @@ final class BucketPackBackend implements PackBackend {
                 return;
             } catch (IOException e) {
                 PackLocationMap before = map;
-                map = maps.of(pack); // or have put a smaller object in the place of this one
+                map = maps.of(pack); // the uploader may have replaced the object with a smaller one
                 if (map.data.equals(before.data)) {
                     backlog.readFailed(PackBackend.isLost(e));
                     throw e;
@@ -164,8 +163,8 @@ final class BucketPackBackend implements PackBackend {
     }
 
     /**
-     * A client chooses in which order its nodes are read, and how large the maps of their packs are. So a node is first looked for without a map: its id
-     * tells its bytes from a hole.
+     * Tries to read a NODE without loading the pack's map, since a client controls the read order and the size of the maps. The
+     * id check distinguishes real bytes from a hole.
      */
     @Override
     public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
@@ -181,7 +180,7 @@ final class BucketPackBackend implements PackBackend {
         readAnywhere(at.pack(), at.offset(), frame, !isNode);
     }
 
-    /** Reads a frame from a copy. @return whether it is whole there; why not, the way by the map tells */
+    /** Returns whether {@code copy} has the frame intact. Errors are left for the fallback read to report. */
     private static boolean has(
             ManifestNodeReadAhead.Packs copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
         try {
@@ -298,7 +297,7 @@ final class BucketPackBackend implements PackBackend {
         }
     }
 
-    /** Makes holes in the file of a pack wherever its map says that the bucket alone has the bytes. */
+    /** Punches holes in the local file for the ranges that the map assigns to the bucket only. */
     void punch(int pack) throws IOException {
         synchronized (replacing) {
             maps.update(

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * @param owner eight random hex digits that name the folder
  * @param round counts the rounds in which the bucket was changed
  * @param sent no pack above this one has holes where the bucket has its bytes; all up to it have a map
- * @param replaces of a folder that was fetched and has not written yet: the digest of the {@code OWNER} that was there
+ * @param replaces for a folder rebuilt from the bucket, the digest of the {@code OWNER} that it takes over
  */
 record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
     static final String FILE = BucketSettingsFile.FILE + ".claim";
@@ -41,19 +41,19 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
                     replaces (-|[0-9a-f]{64})
                     """);
 
-    /** Of a folder that has never written. */
+    /** Returns a claim with a new random owner. */
     static BucketPrefixClaim fresh() {
         return new BucketPrefixClaim(
                 HexFormat.of().toHexDigits(new SecureRandom().nextInt()), 0, 0, NOBODY);
     }
 
-    /** Of a folder that is made of a bucket, and takes it over unless somebody writes there before. */
+    /** Returns the claim of a folder rebuilt from a bucket. It takes the bucket over unless {@code OWNER} changes first. */
     static BucketPrefixClaim successor(Optional<byte[]> found, long round, int sent) {
         return new BucketPrefixClaim(
                 fresh().owner, round, sent, found.map(BucketPrefixClaim::digest).orElse(NOBODY));
     }
 
-    /** @throws StoreException.Corrupt when the folder has none that can be read */
+    /** @throws StoreException.Corrupt if the claim file is missing or damaged */
     static BucketPrefixClaim of(Path folder) throws IOException {
         Path file = folder.resolve(FILE);
         if (Files.exists(file) && Files.size(file) <= MAX_BYTES) {
@@ -100,7 +100,6 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
         return new BucketPrefixClaim(owner, round, pack, replaces);
     }
 
-    /** The bytes of the bucket's {@code OWNER}. */
     static Optional<byte[]> find(Bucket bucket) throws IOException {
         try {
             return Optional.of(bucket.read(KEY, Bucket.NEWEST, 0, MAX_BYTES));
@@ -109,31 +108,34 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
         }
     }
 
-    /** Whether the folder with this claim may write where that {@code OWNER} stands. */
+    /** Whether this claim permits writing, given the content of the bucket's {@code OWNER}. */
     boolean covers(byte[] found) {
         return digest(found).equals(replaces)
                 || parse(found).filter(c -> c.owner.equals(owner) && c.round <= round).isPresent();
     }
 
-    /** Claims a prefix that nobody has. @return whether this folder may write there */
+    /**
+     * Claims the prefix if it has no owner.
+     *
+     * @return whether this folder may write there
+     */
     boolean holds(Bucket bucket) throws IOException {
         Optional<byte[]> found = find(bucket);
         if (found.isEmpty()) {
-            // An old copy of the folder would tidy the packs of later rounds away.
+            // A stale copy of the folder would delete the packs of later rounds.
             if (hasPack(bucket, name -> name.round() > round)) {
                 return false;
             }
             try {
                 var _ = bucket.create(KEY, bytes().length, Bucket.Content.of(bytes()));
             } catch (Bucket.KeyExists e) {
-                // Another folder was faster, as is seen next.
+                // Another folder won the race; the check below detects that.
             }
             found = find(bucket);
         }
         return found.filter(this::covers).isPresent();
     }
 
-    /** Whether the bucket has a pack with such a name. */
     static boolean hasPack(Bucket bucket, Predicate<BucketObjectKey> wanted) throws IOException {
         boolean[] any = {false};
         bucket.list(

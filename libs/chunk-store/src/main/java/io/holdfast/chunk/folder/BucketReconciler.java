@@ -17,7 +17,7 @@ import java.util.function.Function;
  * its replacement was just seen, so unknown objects are kept. Locked objects are retried next time. Single use.
  */
 final class BucketReconciler {
-    /** Of objects to delete; the next time finds the others. */
+    /** Further obsolete objects are left for the next run. */
     private static final int MAX_REPLACED = 100_000;
 
     private record Replaced(int pack, Item item) {}
@@ -29,7 +29,7 @@ final class BucketReconciler {
     private final BitSet hasMap = new BitSet();
     private final List<Replaced> replaced = new ArrayList<>();
 
-    /** @param newestCopy of each of {@link Kind#FILES} */
+    /** @param newestCopy returns the latest upload of each of {@link Kind#FILES} */
     BucketReconciler(
             Bucket bucket, BucketPackBackend home, Function<Kind, ObjectVersion> newestCopy) {
         this.bucket = bucket;
@@ -81,7 +81,10 @@ final class BucketReconciler {
         }
     }
 
-    /** What the disk still has is sent again; other chunks count as damaged, and come from the other site. */
+    /**
+     * Schedules a lost object for upload if it is still on disk. Otherwise its chunks count as damaged and are repaired from
+     * the other site.
+     */
     private void check(PackLocationMap map) throws IOException {
         boolean gone = map.isInBucket() && !hasData.get(map.pack);
         home.backlog.lost(map.pack, gone && !map.cached);
@@ -103,7 +106,7 @@ final class BucketReconciler {
         }
     }
 
-    /** A bucket with versions keeps one for each round. */
+    /** A versioned bucket accumulates one version of the claim per round. */
     private void deleteOldClaims() throws IOException {
         List<Item> claims = list(BucketPrefixClaim.KEY);
         claims.removeIf(item -> !item.key().equals(BucketPrefixClaim.KEY));

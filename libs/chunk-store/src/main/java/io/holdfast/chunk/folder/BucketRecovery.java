@@ -38,18 +38,16 @@ import java.util.stream.Stream;
  * of the pack that it names.
  */
 public final class BucketRecovery {
-    /** Stands in the folder until all is there; a fetch that was cut short may be repeated. */
+    /** Exists until the fetch completes, so that an interrupted one can be repeated. */
     private static final String UNFINISHED = BucketSettingsFile.FILE + ".fetching";
 
     private static final int SIDE_BY_SIDE = 8;
 
     /**
-     * What was found.
-     *
-     * @param bytes of the packs' objects
-     * @param newest when the bucket got the last of the packs
-     * @param record when it got the copy of the cluster state; empty when it has none
-     * @param problems packs that are left out or older than they should be, each in a sentence
+     * @param bytes total size of the pack objects
+     * @param newest upload time of the last pack
+     * @param record upload time of the cluster state copy, if there is one
+     * @param problems a sentence for each skipped or outdated pack
      */
     public record Result(
             int packs,
@@ -65,7 +63,7 @@ public final class BucketRecovery {
         }
     }
 
-    /** Of one pack; {@code bytes} is 0 when it is left out. */
+    /** The result for one pack; {@code bytes} is 0 if it was skipped. */
     private record Fetched(int pack, long bytes, Instant written, List<String> problems) {}
 
     private static final Comparator<Found> BY_AGE =
@@ -92,7 +90,7 @@ public final class BucketRecovery {
     /**
      * Fetches into a folder that is absent or empty.
      *
-     * @param asOf what the bucket got later is not looked at
+     * @param asOf objects written later are ignored
      * @throws StoreException.ReadOnly when the folder has files, or the bucket no store
      */
     public static Result into(
@@ -195,7 +193,7 @@ public final class BucketRecovery {
         return gaps;
     }
 
-    /** Marks the folder, and removes what an earlier try has left. */
+    /** Writes the marker file, and removes the leftovers of an earlier attempt. */
     private void begin() throws IOException {
         Files.createDirectories(folder);
         DiskIo.REAL.replace(folder.resolve(UNFINISHED), new byte[0]);
@@ -207,7 +205,7 @@ public final class BucketRecovery {
         }
     }
 
-    /** The keys, by the age of their oldest version. */
+    /** Lists the keys, ordered by the time of their oldest version. */
     private List<Found> list(Kind kind) throws IOException {
         Map<BucketObjectKey, List<Item>> keys = new LinkedHashMap<>();
         bucket.list(
@@ -231,7 +229,7 @@ public final class BucketRecovery {
         return !later;
     }
 
-    /** An object that was recovered by a copy, as Azure does it, has the time of that copy. */
+    /** An object that was undeleted by copying, as in Azure, has the time of the copy. */
     private String newerObjects() {
         return "Objects written after "
                 + asOf
@@ -240,7 +238,7 @@ public final class BucketRecovery {
                 + ". If some are recovered copies, fetch without --as-of.";
     }
 
-    /** Of two versions of one moment the one that is listed later is the older. */
+    /** For equal timestamps, the version listed later is the older one. */
     private static List<Item> oldestFirst(List<Item> listed) {
         return listed.reversed().stream().sorted(Comparator.comparing(Item::written)).toList();
     }
@@ -280,7 +278,7 @@ public final class BucketRecovery {
         }
     }
 
-    /** By the newest map that is whole and has its bytes. Bytes without any map were still on their way. */
+    /** Uses the newest valid map whose data object exists. Data without a map is an unfinished upload. */
     private Fetched fetch(int pack, List<Found> objects) throws IOException {
         List<String> problems = new ArrayList<>();
         List<Item> candidates =
@@ -307,7 +305,7 @@ public final class BucketRecovery {
         return new Fetched(pack, 0, Instant.EPOCH, problems);
     }
 
-    /** The version that the map names; else the oldest, as in a bucket that was copied and has new ids. */
+    /** Returns the version that the map names, or else the oldest: a copied bucket has new version ids. */
     private static Optional<Item> data(PackLocationMap map, List<Found> objects) {
         return objects.stream()
                 .filter(found -> found.item().key().equals(map.data.key()))
@@ -319,7 +317,7 @@ public final class BucketRecovery {
                                 .orElse(found.item()));
     }
 
-    /** Writes the three files of a pack: the first has its header, and a hole behind that. */
+    /** Writes the map, the index, and a sparse pack file that contains only the header. */
     private void lay(PackLocationMap.Parsed parsed, Item data, Item object) throws IOException {
         PackLocationMap map = parsed.map;
         byte[] header = bucket.read(data.key(), data.version(), 0, PackFormat.HEADER_BYTES);

@@ -19,7 +19,7 @@ import java.util.Optional;
 public final class BucketSettingsFile {
     static final String FILE = "BUCKET";
 
-    /** Packs of a store with a bucket: small enough to be sent soon, and to be rewritten for a fifth of them. */
+    /** The pack size with a bucket: small enough to upload promptly, and to rewrite when a fifth is garbage. */
     static final int PACK_BYTES = 64 << 20;
 
     static final String FETCH_ANEW =
@@ -45,7 +45,6 @@ public final class BucketSettingsFile {
         }
     }
 
-    /** The home of the packs of a store's folder. */
     static PackBackend home(Path folder) throws IOException {
         return home(folder, DiskIo.REAL, Bucket.Opener.INSTALLED, InstantSource.system());
     }
@@ -67,8 +66,8 @@ public final class BucketSettingsFile {
     }
 
     /**
-     * Lets a store, new or not, keep its sealed packs in a bucket from its next opening on; or changes how it gets to
-     * the bucket that it has. Tries the bucket first, and changes nothing where that fails.
+     * Attaches a store to a bucket from its next start, or changes its bucket settings. Probes the bucket first, and changes
+     * nothing if that fails.
      *
      * @return what the server can do
      * @throws StoreException.ReadOnly when the prefix is another store's, or this store's packs are elsewhere

@@ -33,22 +33,22 @@ import java.util.function.Predicate;
  * <p>A round makes sure that the prefix is this folder's ({@link BucketPrefixClaim}), and then, in this order:
  *
  * <ol>
- *   <li>tells the bucket of indexes that a sweep has made shorter, later packs first;
- *   <li>sends sealed packs, oldest first: the bytes, then the map that makes them count;
+ *   <li>uploads the indexes that a sweep has shortened, later packs first;
+ *   <li>sends sealed packs, oldest first: the bytes, then the map that commits them;
  *   <li>writes a smaller object for a pack of which a fifth is dropped;
  *   <li>locks what locked pieces need, as far as that is known ({@link DeferredObjectLockQueue}, {@link ObjectLockBackfill});
  *   <li>sends the copy of the cluster state ({@link ClusterStateUploader});
  *   <li>deletes what newer objects have replaced, and looks for what is lost ({@link BucketReconciler}).
  * </ol>
- * So the bucket alone is at every moment a store as a crash could have left it: it never has a PIECE without what that needs.
+ * The bucket is therefore always crash-consistent: it never has a PIECE without the frames below it.
  */
 public final class BucketUploader {
-    /** Packs that a round sends or rewrites before the claim is looked at again. */
+    /** Limits the uploads and rewrites between two checks of the claim. */
     private static final int PACKS_A_ROUND = 8;
 
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
 
-    /** So often an idle store asks its bucket, which shows a key that has ended before a backup does. */
+    /** How often an idle store contacts its bucket, to detect an expired access key before a backup does. */
     private static final Duration LOOK = Duration.ofHours(1);
 
     private static final Duration TIDY = Duration.ofDays(1);
@@ -74,7 +74,7 @@ public final class BucketUploader {
     private volatile Consumer<String> say = _ -> {};
     private volatile boolean closed;
 
-    // Of whoever runs the rounds.
+    // Accessed only by the thread that runs the rounds.
     private BucketPrefixClaim claim;
     private boolean probed;
     private boolean hasObjectLock;
@@ -84,9 +84,9 @@ public final class BucketUploader {
     private boolean untidy;
 
     /**
-     * Finds out from the folder what is left to do; asks the bucket nothing. Comes before the log is recovered.
+     * Loads the pending work from the folder, without contacting the bucket. Must run before log recovery.
      *
-     * @throws StoreException.Corrupt when a file is gone without which holes would pass for bytes
+     * @throws StoreException.Corrupt if a map or the claim is missing, so that holes could be mistaken for data
      */
     BucketUploader(
             Path folder,
@@ -136,25 +136,24 @@ public final class BucketUploader {
         }
     }
 
-    /** Which bucket it is, and how it is used. */
     public BucketSettings settings() {
         return home.settings;
     }
 
-    /** Starts the uploader. {@code news} receives a sentence when a problem begins, changes or ends. */
+    /** @param listener receives a message when a problem begins, changes or ends */
     public void start(Consumer<String> news) {
         say = news;
         thread.start();
     }
 
-    /** What is known now; asks the bucket nothing. */
+    /** Returns the last known status, without contacting the bucket. */
     public BucketSyncStatus report() {
         long waiting = backlog.unsentBytes();
         for (int pack : backlog.open()) {
             waiting += Path.of(home.local.packName(pack)).toFile().length();
         }
         for (int pack : backlog.untold()) {
-            waiting += maps.file(pack).toFile().length(); // without its map, a pack does not count
+            waiting += maps.file(pack).toFile().length(); // an upload is incomplete without its map
         }
         Optional<Instant> since =
                 backlog.unsent(1).stream()
@@ -196,12 +195,16 @@ public final class BucketUploader {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
-    /** One round; one thread at a time. @return whether there was work, and so may be more */
+    /**
+     * Must not be called concurrently.
+     *
+     * @return whether there was work, and so may be more
+     */
     boolean round() throws IOException {
         return round(this::makeRoom);
     }
 
-    /** The same as if the disk had this room. */
+    /** Runs a round with the given disk figures instead of the real ones. */
     boolean round(long freeBytes, long diskBytes) throws IOException {
         return round(() -> makeRoom(freeBytes, diskBytes));
     }
@@ -233,7 +236,8 @@ public final class BucketUploader {
         if (backlog.takeDoubt() || trouble.isPresent() || isOver(looked, LOOK)) {
             requireOwn();
         }
-        // While the bucket is away, a tail may as well fill.
+        // After the claim check, so that the open pack keeps filling while the bucket is
+        // unreachable.
         if (backlog.tailAge().filter(age -> age.compareTo(home.settings.tail()) >= 0).isPresent()) {
             attempt(this::sealTail, failures);
         }
@@ -252,7 +256,7 @@ public final class BucketUploader {
         return begun || catchingUp || !locks.isEmpty();
     }
 
-    /** A step that fails, for want of one permission perhaps, holds up no other. */
+    /** Collects a step's failure, such as a missing permission, so that the other steps still run. */
     private void attempt(Step step, List<IOException> failures) {
         try {
             step.run();
@@ -266,7 +270,7 @@ public final class BucketUploader {
         return Duration.between(last, clock.instant()).abs().compareTo(every) >= 0;
     }
 
-    // ---- the claim
+    // ---- Prefix claim
 
     private void requireOwn() throws IOException {
         if (!probed) {
@@ -283,7 +287,7 @@ public final class BucketUploader {
         looked = clock.instant();
     }
 
-    /** The bucket, once this round may change it. */
+    /** Checks and renews the claim before the round's first write, and returns the bucket. */
     private Bucket begin() throws IOException {
         if (!begun) {
             requireOwn();
@@ -309,7 +313,7 @@ public final class BucketUploader {
         return new ObjectVersion(key, bucket.create(key, bytes, source));
     }
 
-    // ---- packs
+    // ---- Packs
 
     private void sealTail() throws IOException {
         List<Integer> open = backlog.open();
@@ -324,7 +328,7 @@ public final class BucketUploader {
         }
     }
 
-    /** A round writes one map of a pack at most, since the round is in its key. */
+    /** A round writes at most one map per pack, since the round number is part of the key. */
     private void sendPacks() throws IOException {
         List<Integer> untold = backlog.untold();
         for (int pack : untold) {
@@ -339,7 +343,7 @@ public final class BucketUploader {
         if (untold.isEmpty() && unsent.isEmpty()) {
             for (int pack : backlog.wasteful().stream().limit(PACKS_A_ROUND).toList()) {
                 if (!backlog.untold().isEmpty()) {
-                    return; // the bucket's indexes may still name what would be left out
+                    return; // the uploaded indexes may still list frames that a rewrite would drop
                 }
                 rewrite(pack);
             }
@@ -402,7 +406,7 @@ public final class BucketUploader {
         tell(pack);
     }
 
-    /** Writes these stretches of a pack into a new object, one behind the other. */
+    /** Uploads the concatenated ranges of a pack as a new object. */
     private ObjectVersion copy(int pack, ByteRanges stretches) throws IOException {
         return create(
                 Kind.PACK,
@@ -444,8 +448,8 @@ public final class BucketUploader {
     }
 
     /**
-     * Gives the disk back that chunks take which the bucket has; all of it when less than a fifth is free. Manifests stay, up to
-     * half of what other files leave of the disk: that a frame is one is only its sender's word.
+     * Evicts uploaded chunks beyond the cache size, or all if less than a fifth of the disk is free. Manifests stay, but only
+     * up to half of the space that other files leave, since a client can label any frame a NODE.
      */
     void makeRoom(long freeBytes, long diskBytes) throws IOException {
         boolean tight = freeBytes < diskBytes / 5;
@@ -461,7 +465,6 @@ public final class BucketUploader {
         }
     }
 
-    /** Leaves the other frames of a pack to the bucket. */
     private void keepHere(int pack, Predicate<FrameKind> kinds) throws IOException {
         if (claim.sent() < pack) {
             save(claim.havingSent(backlog.highestSent()));
@@ -481,7 +484,7 @@ public final class BucketUploader {
         }
     }
 
-    // ---- locks, the record, and what is left over
+    // ---- Object locks, cluster state and cleanup
 
     private void need(int pack, long until) throws IOException {
         if (maps.of(pack).until < until) {
@@ -501,7 +504,7 @@ public final class BucketUploader {
         }
     }
 
-    /** After the packs, so that the copy names few backups that the bucket lacks. */
+    /** Runs after the pack uploads, so that the copy lists few backups that the bucket lacks. */
     private void sendRecord() throws IOException {
         for (Map.Entry<Kind, ClusterStateUploader> file : files.entrySet()) {
             if (file.getValue().isDue(backlog.horizon())) {
@@ -515,7 +518,7 @@ public final class BucketUploader {
         }
     }
 
-    /** After a sweep once, when all of it has reached the bucket; and when a lost object may be what stops that. */
+    /** Waits until a sweep's changes are all uploaded, unless uploads are failing: a lost object may be the cause. */
     private void tidy() throws IOException {
         boolean sweeping = !backlog.untold().isEmpty() || !backlog.wasteful().isEmpty();
         if (!untidy || sweeping && trouble.isEmpty()) {
@@ -528,7 +531,7 @@ public final class BucketUploader {
         tidied = clock.instant();
     }
 
-    /** Ends the thread; what it has not sent, the next opening sends. */
+    /** Stops the thread. Pending uploads resume when the store is next opened. */
     void close() {
         closed = true;
         thread.interrupt();

@@ -17,7 +17,7 @@ final class ByteRanges {
 
     private final long[] from;
 
-    /** Bytes in all stretches before each one; at the end, in all. */
+    /** Prefix sums of the range lengths; the last element is the total. */
     private final long[] before;
 
     private ByteRanges(List<ByteRange> apart) {
@@ -28,7 +28,7 @@ final class ByteRanges {
         }
     }
 
-    /** Of stretches that rise; those that touch become one. */
+    /** The ranges must be ascending. Adjacent and overlapping ones are merged. */
     static ByteRanges of(List<ByteRange> rising) {
         List<ByteRange> apart = new ArrayList<>();
         for (ByteRange next : rising) {
@@ -50,7 +50,7 @@ final class ByteRanges {
         return before[from.length];
     }
 
-    /** How many blocks of a file they touch. */
+    /** Returns the number of file blocks that the ranges touch. */
     int blocks(int blockBytes) {
         long blocks = 0;
         long end = 0;
@@ -62,24 +62,23 @@ final class ByteRanges {
         return (int) blocks;
     }
 
-    /** How many of these bytes stand before an offset of the pack: its place in an object. */
+    /** Returns how many bytes of the ranges precede a pack offset. */
     long squeezed(long offset) {
         int i = floor(from, offset);
         return i < 0 ? 0 : Math.min(before[i] + offset - from[i], before[i + 1]);
     }
 
-    /** The offset in the pack of a byte of an object; the reverse of {@link #squeezed}. */
+    /** The inverse of {@link #toObjectOffset}. */
     long spread(long place) {
         int i = floor(before, place);
         return i >= from.length ? Long.MAX_VALUE : from[i] + place - before[i];
     }
 
-    /** How many of these bytes are in a range of the pack. */
     long bytes(long start, long end) {
         return squeezed(end) - squeezed(start);
     }
 
-    /** The parts of these stretches that are in a range of the pack. */
+    /** Returns the ranges clipped to {@code [start, end)}. */
     List<ByteRange> within(long start, long end) {
         List<ByteRange> parts = new ArrayList<>();
         for (int i = Math.max(0, floor(from, start)); i < from.length && from[i] < end; i++) {
@@ -95,7 +94,6 @@ final class ByteRanges {
         return within(0, Long.MAX_VALUE);
     }
 
-    /** The bytes that are in both. */
     ByteRanges and(ByteRanges other) {
         return of(all().stream().flatMap(s -> other.within(s.from(), s.to()).stream()).toList());
     }
@@ -113,14 +111,14 @@ final class ByteRanges {
         }
     }
 
-    /** @throws IOException unless the stretches rise within a pack of that length */
+    /** @throws IOException unless the ranges are ascending and end within {@code length} */
     static ByteRanges read(DataInput in, long length) throws IOException {
         List<ByteRange> rising = new ArrayList<>();
         long end = 0;
         for (int left = in.readInt(); left > 0; left--) {
             ByteRange next = new ByteRange(in.readInt(), in.readInt());
             if (next.from() < end || next.to() <= next.from() || next.to() > length) {
-                throw new IOException("its stretches do not rise within the pack");
+                throw new IOException("its byte ranges are out of order or outside the pack");
             }
             rising.add(next);
             end = next.to();

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * can be read, and {@link IllegalStateException} when its run is closed.
  */
 final class ChunkIndex {
-    /** What a frame costs at most in the heap: its bits here, and in the sets of a mark, a sweep and a verification. */
+    /** Covers a frame's bits here and in the sets of a mark, a sweep and a verification. */
     private static final int MOST_BYTES_EACH = 2;
 
     private final IndexTables tables;
@@ -46,10 +46,10 @@ final class ChunkIndex {
     private long bytes;
     private long pendingBytes;
 
-    /** Of each frame that took the place of a damaged one: the number of the first one with its id. */
+    /** Maps the number of each repaired frame to that of the first frame with its id. */
     private final Map<Integer, Integer> putBack = new ConcurrentHashMap<>();
 
-    /** Of each such first number: the newest frame that took its place. */
+    /** Maps the number of a damaged original to that of its newest replacement. */
     private final Map<Integer, Integer> replacedBy = new ConcurrentHashMap<>();
 
     private static final class Pack {
@@ -62,10 +62,8 @@ final class ChunkIndex {
         /** No frame ends after this offset. */
         long lastByte;
 
-        /** How many of its frames are not gone. */
         int frames;
 
-        /** The bytes of those frames. */
         long bytes;
 
         Pack(int sequence, int first) {
@@ -89,7 +87,7 @@ final class ChunkIndex {
         }
     }
 
-    /** An empty index, for which {@code runFrames} frames in the heap are worth a run. */
+    /** @param runFrames the number of in-heap frames at which a run file is written */
     ChunkIndex(IndexRunManager folder, PackBackend home, int runFrames) {
         this.folder = folder;
         this.tables = new IndexTables(folder, home, runFrames);
@@ -101,19 +99,19 @@ final class ChunkIndex {
     }
 
     /**
-     * Frames that clients may still add: up to 100 million for a heap of 512 MiB. None while the heap is full of frames
-     * for which no run could be written. What one site sends the other is not refused.
+     * Returns how many frames clients may still add: up to 100 million with a 512 MiB heap, and none while the heap is full
+     * because run files cannot be written. Replication is not limited.
      */
     long freeFrames() {
         long most = Math.min(Integer.MAX_VALUE / 8 * 7, heapBytes() / MOST_BYTES_EACH);
         return tables.fillHeap() ? 0 : Math.max(0, most - size());
     }
 
-    // ---- growing
+    // ---- Adding frames
 
     /**
-     * Takes in all packs of a store, each before {@code taker} is given it; their frames are not durable yet. Reads the
-     * index of a pack only where no run has it. Called once, before all else.
+     * Indexes each pack, then passes it to {@code consumer}; its frames are not yet published as durable. Reads a pack's index
+     * file only if no run covers it. Call once, before any other method.
      */
     void load(StoreStartupScan found, StoreStartupScan.PackConsumer taker) throws IOException {
         NavigableMap<Integer, IndexRunFile> runs = folder.open(found);
@@ -133,7 +131,7 @@ final class ChunkIndex {
         } finally {
             runs.values().forEach(IndexRunFile::close);
         }
-        // Last, so that nothing else that opening reads pushes them out.
+        // Load the filters last, so that other startup reads do not evict them from the page cache.
         all.forEach(IndexRunFile::loadFilter);
     }
 
@@ -159,7 +157,7 @@ final class ChunkIndex {
     /**
      * Adds a frame after all others, not durable yet. Reads no row, so it does not fail once the frame is written.
      *
-     * @param replaces what {@link #damaged(ChunkId)} says of its id
+     * @param replaces the result of {@link #findDamaged} for its id
      * @return its number
      */
     synchronized int add(int pack, PackIndexFile.Entry entry, int replaces) {
@@ -171,7 +169,7 @@ final class ChunkIndex {
         return add(Row.of(pack, entry));
     }
 
-    /** Number of the frame of an id that is not held: one that was found damaged, or -1. */
+    /** For an id without an intact frame, returns the number of its damaged frame, or -1. */
     int damaged(ChunkId id) {
         return anyDamaged() ? find(IdWords.of(id)) : -1;
     }
@@ -180,7 +178,11 @@ final class ChunkIndex {
         return !damaged.isEmpty();
     }
 
-    /** Begins a pack, unless it is the last one. @return whether that has ended a table */
+    /**
+     * Starts a pack unless it is already the last one.
+     *
+     * @return whether this closed the current table
+     */
     private synchronized boolean begin(int pack) {
         if (!packs.isEmpty() && packs.getLast().sequence == pack) {
             return false;
@@ -224,17 +226,15 @@ final class ChunkIndex {
         }
     }
 
-    /** Notes that a pack has its index, which lists all its frames. */
     void sealed(Listing listing) {
         tables.sealed(listing);
     }
 
-    /** Has the runs written that are due after packs were sealed or swept; beside the caller, where that takes long. */
+    /** Writes the runs that are due after packs were sealed or swept, in the background if that takes long. */
     void keepUp() {
         tables.keepUp();
     }
 
-    /** Waits until {@link #keepUp} has come to its end. */
     void awaitUpkeep() throws InterruptedException {
         tables.awaitUpkeep();
     }
@@ -244,39 +244,34 @@ final class ChunkIndex {
         return tables.failure();
     }
 
-    /** Lets go of all files. */
     void close() {
         tables.close();
     }
 
-    // ---- counts
+    // ---- Counts
 
-    /** Frames added. */
     synchronized int size() {
         return size;
     }
 
-    /** Frames visible. */
     synchronized int durable() {
         return durable;
     }
 
-    /** Frame bytes visible. */
     synchronized long durableBytes() {
         return bytes - pendingBytes;
     }
 
-    /** Frames removed. */
     synchronized int gone() {
         return goneFrames;
     }
 
-    /** The visible frames between two positions. */
+    /** Counts the durable frames between two positions. */
     ChunkStore.LogRange stretch(LogPosition from, LogPosition to) {
         return count(firstAfter(from), Math.min(durable(), firstAfter(to)));
     }
 
-    /** The frames {@code [from, to)} that are not gone. Polls ask for them, so a whole pack counts by its sums. */
+    /** Counts the live frames in {@code [from, to)}. This is polled, so whole packs use their cached totals. */
     private ChunkStore.LogRange count(int from, int to) {
         long frames = 0;
         long frameBytes = 0;
@@ -301,7 +296,7 @@ final class ChunkIndex {
         return new ChunkStore.LogRange(frames, frameBytes);
     }
 
-    // ---- by id
+    // ---- Lookup by id
 
     private int find(IdWords key) {
         return tables.find(key, number -> !gone(number));
@@ -336,7 +331,7 @@ final class ChunkIndex {
         return number < 0 ? null : present(number);
     }
 
-    // ---- by number
+    // ---- Lookup by number
 
     /** The frame with this number; null when a sweep has removed it. */
     @Nullable Located present(int number) {
@@ -345,8 +340,8 @@ final class ChunkIndex {
     }
 
     /**
-     * The frame with this number. Of one that a sweep has removed, no more may be known than its pack; it is then
-     * DATA without bytes, under an id that no frame has, unless it was put back before.
+     * Returns the frame with this number. For a swept frame only the pack may be known; the result is then an empty DATA frame
+     * with a placeholder id, unless the frame had been repaired.
      */
     Located get(int number) {
         Row row = row(number);
@@ -366,17 +361,14 @@ final class ChunkIndex {
                 .orElseGet(() -> Row.none(pack(number)));
     }
 
-    /** Kind of the frame with this number, as {@link #get} has it. */
     FrameKind kind(int number) {
         return row(number).kind();
     }
 
-    /** Length of the frame with this number, as {@link #get} has it. */
     int frameBytes(int number) {
         return row(number).frameBytes();
     }
 
-    /** The pack of the frame with this number. */
     synchronized int pack(int number) {
         return packOf(number).sequence;
     }
@@ -385,7 +377,7 @@ final class ChunkIndex {
         return packs.get(BinarySearch.first(0, packs.size(), i -> packs.get(i).end > number));
     }
 
-    /** The number that the id of this frame had before its damage was repaired; its own if there was none. */
+    /** Returns the number that the frame's id had before any repair. */
     int first(int number) {
         return putBack.getOrDefault(number, number);
     }
@@ -412,14 +404,14 @@ final class ChunkIndex {
         return tables.firstAfter(first, end, from.offset());
     }
 
-    // ---- fates
+    // ---- Damage and removal
 
-    /** The durable PIECE frames that are not gone, damaged or not. */
+    /** Returns the durable PIECE frames that are not removed, including damaged ones. */
     synchronized BitSet pieces() {
         return visible(pieces);
     }
 
-    /** The durable frames that are known to be damaged, and not gone. */
+    /** Returns the durable frames that are known to be damaged and not removed. */
     synchronized BitSet damaged() {
         return visible(damaged);
     }
@@ -430,7 +422,6 @@ final class ChunkIndex {
         return some;
     }
 
-    /** Whether the frame with this number was removed. */
     synchronized boolean gone(int number) {
         return gone.get(number);
     }
@@ -444,7 +435,7 @@ final class ChunkIndex {
         return !damaged.get(number) && !gone.get(number);
     }
 
-    /** Marks a frame damaged: its id counts as missing until it is appended again. @return false when it was not whole */
+    /** Marks a frame damaged: its id counts as missing until it is appended again. @return false if it was already damaged or removed */
     synchronized boolean markDamaged(int number) {
         boolean whole = whole(number);
         if (whole) {
@@ -453,7 +444,7 @@ final class ChunkIndex {
         return whole;
     }
 
-    /** Durable frames known to be damaged, whose ids no undamaged frame has. */
+    /** Counts the durable damaged frames that have no intact replacement. */
     int unrepaired() {
         return (int) damaged().stream().filter(n -> number(get(n).id()) < 0).count();
     }
@@ -482,7 +473,11 @@ final class ChunkIndex {
         return frameBytes;
     }
 
-    /** Gives the sealed pack of a frame an index without all that was removed. @return the pack's first number */
+    /**
+     * Rewrites the index of the sealed pack that contains a frame, without the removed frames.
+     *
+     * @return the pack's first frame number
+     */
     int unlist(int number) throws IOException {
         Pack pack;
         int end;

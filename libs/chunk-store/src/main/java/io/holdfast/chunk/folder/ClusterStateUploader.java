@@ -27,19 +27,17 @@ final class ClusterStateUploader {
     private Instant lockedAt = Instant.EPOCH;
     private long lockedUntil;
 
-    /** @param every how often a file that changes is sent at most */
     ClusterStateUploader(Path file, Duration every, InstantSource clock) {
         this.file = file;
         this.every = every;
         this.clock = clock;
     }
 
-    /** The copy that this process has sent last. */
     ObjectVersion newest() {
         return newest;
     }
 
-    /** @param horizon until when the last lock of any pack lasts, in seconds since 1970 */
+    /** @param lockHorizon the latest lock expiry of any pack, in epoch seconds */
     boolean isDue(long horizon) {
         long changed = file.toFile().lastModified();
         return changed != 0

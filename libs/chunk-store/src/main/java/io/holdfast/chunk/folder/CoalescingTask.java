@@ -9,8 +9,8 @@ final class CoalescingTask {
     private boolean working;
 
     /**
-     * @param beside true for a thread of that name, which ends when nothing is wanted; false for the thread that asks first
-     * @param work does not throw
+     * @param async true to run on a thread of its own, which exits when idle; false to run on the first requesting thread
+     * @param work must not throw
      */
     CoalescingTask(String name, boolean beside, Runnable work) {
         this.name = name;
@@ -46,7 +46,6 @@ final class CoalescingTask {
         return working;
     }
 
-    /** Waits until all that was asked for is done. */
     synchronized void await() throws InterruptedException {
         while (working) {
             wait();

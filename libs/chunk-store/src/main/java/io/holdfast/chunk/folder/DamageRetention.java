@@ -44,7 +44,7 @@ final class DamageRetention {
         }
     }
 
-    /** Notes that a frame which stays names this one, and that the store does not have it intact. */
+    /** Records that a live frame references {@code id}, of which the store has no intact copy. */
     void needed(ChunkId id) {
         unneeded.remove(id);
         keepsAll |= nodes.contains(id);

@@ -28,10 +28,10 @@ final class DeferredObjectLockQueue {
     private final ObjectLockPlanner locks;
     private NavigableSet<Integer> packs = new TreeSet<>();
 
-    /** What is left of the first pack. */
+    /** The unfinished walks of the first queued pack. */
     private final Deque<ObjectLockPlanner.Walk> walks = new ArrayDeque<>();
 
-    /** @throws StoreException.Corrupt when the file is no such list */
+    /** @throws StoreException.Corrupt if the queue file is malformed */
     DeferredObjectLockQueue(Path folder, DiskIo disk, PackBackend home, ObjectLockPlanner locks)
             throws IOException {
         this.file = folder.resolve(FILE);
@@ -50,7 +50,11 @@ final class DeferredObjectLockQueue {
         }
     }
 
-    /** Finds what the pieces of a pack need, now or later. Durable. @return whether all is found */
+    /**
+     * Determines the locks that a pack's pieces need, or durably queues the pack.
+     *
+     * @return false if it was queued
+     */
     boolean find(int pack, ObjectLockPlanner.LockListener needed) throws IOException {
         if (locks.find(pack, needed)) {
             return true;
@@ -77,14 +81,14 @@ final class DeferredObjectLockQueue {
         return packs.isEmpty();
     }
 
-    /** Takes a few requests. */
+    /** Advances the oldest walk by a few bucket requests. */
     void goOn(ObjectLockPlanner.LockListener needed) throws IOException {
         if (packs.isEmpty()) {
             return;
         }
         int pack = packs.first();
         if (Files.notExists(Path.of(home.indexName(pack)))) {
-            walks.clear(); // its locks have ended, and it is swept
+            walks.clear(); // the pack was swept, so its locks have expired
         } else if (walks.isEmpty()) {
             walks.addAll(locks.walks(pack));
         }
@@ -104,7 +108,7 @@ final class DeferredObjectLockQueue {
                         .collect(Collectors.joining())
                         .getBytes(ISO_8859_1));
         if (!packs.isEmpty() && !next.isEmpty() && !next.first().equals(packs.first())) {
-            walks.clear(); // they were another pack's
+            walks.clear(); // the walks belong to the former first pack
         }
         packs = next;
     }

@@ -24,10 +24,9 @@ import org.jspecify.annotations.Nullable;
  * which is why packs are not written through a {@link FileChannel}.
  */
 interface DiskIo {
-    /** Ends the name of what will replace a file. */
     String TEMPORARY = ".tmp";
 
-    /** Opens a file and takes its name away, so that it goes with the process. */
+    /** Opens a file and unlinks it, so that it disappears with the process. */
     static RandomAccessFile unnamed(Path name) throws IOException {
         try {
             return new RandomAccessFile(name.toFile(), "rw");
@@ -43,15 +42,18 @@ interface DiskIo {
     void replace(Path file, byte[] bytes) throws IOException;
 
     /**
-     * Replaces a file by one of the same length and time that holds these stretches of it at their places,
-     * and nothing between them; durable as {@link #replace} is.
+     * Replaces a file with a sparse copy of the same length and modification time that has only these ranges. As durable as
+     * {@link #replace}.
      */
     void keepOnly(Path file, List<ByteRange> stretches) throws IOException;
 
-    /** Makes the names in a folder durable. @throws NotOpened when that was not even tried */
+    /**
+     * Fsyncs a directory.
+     *
+     * @throws NotOpened if it could not be opened, so that no fsync was attempted
+     */
     void syncFolder(Path folder) throws IOException;
 
-    /** The real one. */
     DiskIo REAL =
             new DiskIo() {
                 @Override
@@ -140,7 +142,7 @@ interface DiskIo {
                 }
             };
 
-    /** A {@link RandomAccessFile}: blocking, positioned, deaf to interrupts. */
+    /** Appends through a {@link RandomAccessFile}, which ignores interrupts. */
     final class RealAppender implements Appender {
         private final Path path;
         private final RandomAccessFile file;
@@ -163,7 +165,7 @@ interface DiskIo {
             file.write(bytes, offset, length);
         }
 
-        /** What no name leads to is lost with the process, though its fsync succeeds. */
+        /** Also checks the path, because fsync succeeds on an unlinked file whose data is lost with the process. */
         @Override
         public void sync() throws IOException {
             file.getFD().sync();
@@ -173,11 +175,11 @@ interface DiskIo {
         @Override
         public void requireInPlace() throws IOException {
             if (!Objects.equals(identity(), identity)) {
-                throw new IOException(path + " is not the file any more that is written to");
+                throw new IOException(path + " was replaced while it was written to");
             }
         }
 
-        /** Of the file that has the name now; null where the file system has no identities. */
+        /** Returns the key of the file now at {@code path}; null if the file system has no file keys. */
         private @Nullable Object identity() throws IOException {
             try {
                 return Files.readAttributes(path, BasicFileAttributes.class).fileKey();

@@ -23,17 +23,18 @@ final class DiskReadLimiter {
     private DiskReadLimiter() {}
 
     /**
-     * Lets other virtual threads have the carrier, after a look into mapped memory that took so long that it has waited for a disk.
-     * Most such looks wait for none, and must not queue behind reads.
+     * Releases the carrier thread if an access to mapped memory was slow enough to have hit the disk. Most accesses do not, and
+     * must not queue behind pack reads.
      */
     static void giveWayAfter(long nanos) {
         if (nanos >= SEEK_NANOS && Thread.currentThread().isVirtual()) {
-            // Parks: after a yield, the readers of one carrier could go on taking turns.
+            // Park rather than yield: readers on one carrier could keep yielding only to each
+            // other.
             LockSupport.parkNanos(SEEK_NANOS / 10);
         }
     }
 
-    /** Waits for a disk, and for nothing else. */
+    /** An operation that blocks only on disk I/O. */
     interface Read {
         void run() throws IOException;
     }

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * LOCK                      held while a process has the store open
  * packs/0000000001.pack     header, then frames ({@link PackFormat})
  * packs/0000000001.idx      what is in it ({@link PackIndexFile}); written when the pack is sealed
- * index/A-B.run             where each id stands ({@link IndexRunFile}); made from those, and may be deleted
+ * index/A-B.run             where each id is stored ({@link IndexRunFile}); made from those, and may be deleted
  * BUCKET                    where sealed packs go, if not on the disk ({@link BucketSettingsFile})
  * </pre>
  *
@@ -56,8 +56,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Opening</b> reads the indexes that no run has, and scans packs that have none: the last one, and those of a
  * crash. What was appended after the last sync and is whole is kept and fsynced; a torn tail is cut
- * off; damage before whole frames is kept, named ({@link #findings}) and counts as missing. Frames stand
- * in the order in which they came, so a NODE may stand before its children, or without them.
+ * off; damage before whole frames is kept, named ({@link #findings}) and counts as missing. Frames are stored in arrival
+ * order, so a NODE may precede its children or lack them.
  *
  * <p><b>Damage</b> found by {@link #read} makes a frame count as missing, so that sending it again,
  * from an agent or the other site, repairs the store: the log then holds the id twice, and the later
@@ -66,7 +66,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Sweeping.</b> {@link #missing}, {@link #append} and {@link #commitPiece} pin what they find for
  * their session and resurrect it if it is a fossil, under the collector's monitor, as a sweep deletes.
  * A removed frame leaves its pack's index, and its bytes may become a hole of the file; no other
- * frame moves, so positions keep their meaning and readers are not disturbed. Which operations may run beside each other: all; the table is in {@code FORMAT.md}.
+ * frame moves, so positions keep their meaning and readers are not disturbed. All operations may run concurrently; see the
+ * table in {@code FORMAT.md}.
  */
 public final class FolderChunkStore implements CollectableStore {
 
@@ -91,7 +92,6 @@ public final class FolderChunkStore implements CollectableStore {
             return Math.max(16, packBytes >> 11);
         }
 
-        /** Checks the range. */
         public Options {
             if (packBytes < 4096 || packBytes > 1 << 30) {
                 throw new IllegalArgumentException(
@@ -171,7 +171,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     /**
-     * Which store a folder holds, read without opening it; empty when {@link #open} would make a new one.
+     * Reads the store's id without opening it; empty if {@link #open} would create a new store.
      *
      * @throws StoreException.Corrupt as {@link #open}
      */
@@ -215,11 +215,7 @@ public final class FolderChunkStore implements CollectableStore {
         return inventory;
     }
 
-    /**
-     * Returns when nobody has the store in a folder open.
-     *
-     * @throws IOException when somebody has, or this user may not write there
-     */
+    /** @throws IOException if the store is open in any process, or the folder is not writable */
     public static void requireUnused(Path folder) throws IOException {
         StoreLock.take(folder).close();
     }
@@ -277,17 +273,16 @@ public final class FolderChunkStore implements CollectableStore {
         news.listen(listener);
     }
 
-    /** Waits until the index has written the runs that are due. */
     void awaitUpkeep() throws InterruptedException {
         index.awaitUpkeep();
     }
 
-    /** The uploader for the store's bucket, once started; empty for a store on disk. */
+    /** Returns empty for a store without a bucket. */
     public Optional<BucketUploader> bucket() {
         return mover;
     }
 
-    /** What opening found and dealt with, oldest pack first; empty after a clean close. */
+    /** Returns the problems that opening found and handled, oldest pack first; empty after a clean close. */
     public List<StartupScanFinding> findings() {
         return findings;
     }
@@ -357,7 +352,7 @@ public final class FolderChunkStore implements CollectableStore {
         return writer.failure().or(this::diskFailure);
     }
 
-    /** A disk that cannot tell its free space looks full, so no write gets far enough to fail. */
+    /** An unreachable disk appears full, so no write gets far enough to report the failure. */
     private Optional<String> diskFailure() {
         try {
             var _ = fileStore.getUsableSpace();
@@ -414,7 +409,6 @@ public final class FolderChunkStore implements CollectableStore {
                 : collector.mark(order, expired, ended, marking);
     }
 
-    /** Sets the source of this store's pool membership. */
     public void poolWith(PoolMembership pool) {
         pooling = pool;
     }
@@ -546,14 +540,14 @@ public final class FolderChunkStore implements CollectableStore {
             free = fileStore.getUsableSpace();
             disk = fileStore.getTotalSpace();
         } catch (IOException e) {
-            free = 0; // a disk that cannot say has none to offer
+            free = 0; // an unreachable disk counts as full
         }
         return writer.usage(free, disk);
     }
 
     /**
-     * Syncs, and lets go of the folder. The tail pack stays open for the next opening to append to.
-     * What was not synced before a failure is not waited for.
+     * Syncs and unlocks the folder. The last pack stays unsealed, to be appended to after the next open. A failed store is not
+     * synced.
      */
     @Override
     public void close() throws IOException {
@@ -567,7 +561,7 @@ public final class FolderChunkStore implements CollectableStore {
         writer.abandon();
     }
 
-    /** The durable, undamaged frames. One that was put back has the number that it had before. */
+    /** A session's access to the durable, undamaged frames. A repaired frame keeps its original number. */
     private final class View implements ClientVisibleFrames.Frames {
         private final UUID session;
 

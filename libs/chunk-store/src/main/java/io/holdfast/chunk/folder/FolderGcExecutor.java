@@ -50,7 +50,6 @@ import java.util.function.Consumer;
  * bytes of a pack with much garbage become holes: the new file is fsynced before it takes the name.
  */
 final class FolderGcExecutor {
-    /** Reads a held frame. */
     interface Reader {
         byte[] read(ChunkId id) throws IOException;
     }
@@ -58,10 +57,10 @@ final class FolderGcExecutor {
     private static final GcPlan.Fate LOCKED =
             new GcPlan.Fate(true, "locked by the policy that it was made under");
 
-    /** Children that an explanation keeps in memory; further nodes are read as often as they are asked for. */
+    /** Bounds the node cache of {@link #explain}. Further nodes are read again on each use. */
     private static final int MAX_REMEMBERED = 4 << 20;
 
-    /** To remember a node takes as much memory as so many children, whatever it has itself. */
+    /** The fixed memory cost of a cached node, in units of one child. */
     private static final int NODE_AS_CHILDREN = 20;
 
     private final ChunkIndex index;
@@ -72,16 +71,16 @@ final class FolderGcExecutor {
     private final FrameGcStates fossils = new FrameGcStates();
     private final Set<UUID> sessions = new HashSet<>();
 
-    /** Deleted, and still in the index of their pack. */
+    /** Deleted frames that their pack's index still lists. */
     private final BitSet leaving = new BitSet();
 
-    /** What the last mark has reached; only the mark or sweep in progress uses it. */
+    /** The frames reached by the last mark. Accessed only by the running mark or sweep. */
     private BitSet marked = new BitSet();
 
-    /** The PIECE frames that the last mark has not reached; used as {@link #marked} is. */
+    /** The PIECE frames not reached by the last mark. Accessed only by the running mark or sweep. */
     private BitSet unmarkedPieces = new BitSet();
 
-    /** What the fossils of each run were when they were last counted. Between two marks they only get fewer. */
+    /** The last fossil count of each run. Between two marks a count can only decrease. */
     private Map<Long, CollectableStore.Count> counted = new ConcurrentHashMap<>();
 
     final GcProgressCounter progress = new GcProgressCounter();
@@ -139,8 +138,8 @@ final class FolderGcExecutor {
     }
 
     /**
-     * Whether a whole piece was committed less than its lock ago, by this store's own clock: then it stays, whoever
-     * orders what. Its pack was written last when it was committed, or later.
+     * Whether a complete piece is under its retention lock by this store's own clock, which no order can override. The lock
+     * runs from the pack's last write, which is no earlier than the commit.
      */
     private boolean isLocked(PieceHeader piece, int pack, long storeMicros) throws IOException {
         Duration lock = lock(piece);
@@ -150,8 +149,8 @@ final class FolderGcExecutor {
     }
 
     /**
-     * A lock that cannot be read is taken for the longest. No node writes one; a piece that came with a stolen
-     * storage's certificate may have it, and must not end all collection.
+     * A malformed lock counts as the maximum. No node writes one, but a piece sent with a stolen storage certificate may have
+     * one and must not stop all garbage collection.
      */
     static Duration lock(PieceHeader piece) {
         try {
@@ -167,7 +166,7 @@ final class FolderGcExecutor {
         return decision;
     }
 
-    /** One mark, from the order to the fossils. */
+    /** Runs one mark phase, which turns unreachable frames into fossils. */
     List<GcEffect> mark(
             GcEvent.Order order,
             Set<ChunkId> expired,
@@ -241,8 +240,7 @@ final class FolderGcExecutor {
             }
             // After the whole pieces, so that what they share with others is checked.
             ReachableFrames.from(keptParts, graph, reached);
-            // A session may pin a node that cannot be read yet. It is as young as one that comes
-            // later.
+            // A pinned node may not be durable yet; it is treated like one appended after the mark.
             ReachableFrames.from(
                     pinned, n -> n < index.durable() ? graph.children(n) : new int[0], reached);
             reached.andNot(damage.garbage());
@@ -272,9 +270,10 @@ final class FolderGcExecutor {
     }
 
     /**
-     * Walks below the pieces that must be whole: what a missing node refers to is not known, and may be sent again.
+     * Marks the pieces that must be complete, and fails if one is not: the children of a missing node are unknown, and needed
+     * again once it is repaired.
      *
-     * @return the roots that need not be, and are still to be walked
+     * @return the roots that may be incomplete and are still to be marked
      */
     private BitSet reachWhole(
             BitSet roots, PoolMembership.Alone alone, long storeMicros, BitSet reached)
@@ -300,12 +299,12 @@ final class FolderGcExecutor {
                 unexpirable.set(n);
             }
         }
-        // No command would end the wait for these, and nothing is hidden below a chunk.
+        // These cannot be expired to unblock the mark, and a missing DATA frame hides no children.
         if (lacksOnlyData(unexpirable)) {
             excused.or(unexpirable);
         }
         if (!excused.isEmpty()) {
-            // Once more: a backup may have its nodes in common with one of these.
+            // Mark again, since another backup may share nodes with an excused one.
             roots.andNot(excused);
             reached.and(before);
             lacking = lacking(roots, reached);
@@ -317,7 +316,7 @@ final class FolderGcExecutor {
         return excused;
     }
 
-    /** Walks below pieces. @return those below which it found a frame missing; of pieces that share a node, only the first */
+    /** @return the roots with a missing frame; of those that share the affected node, only the first */
     private BitSet lacking(BitSet roots, BitSet reached) throws IOException {
         BitSet lacking = new BitSet();
         for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
@@ -327,7 +326,7 @@ final class FolderGcExecutor {
         return lacking;
     }
 
-    /** Whether all that is missing below some pieces is damaged data, as the index tells. */
+    /** Whether the index shows every missing frame below the roots to be a damaged DATA frame. */
     private boolean lacksOnlyData(BitSet roots) throws IOException {
         AtomicBoolean onlyData = new AtomicBoolean(true);
         Consumer<ChunkId> missing =
@@ -349,7 +348,7 @@ final class FolderGcExecutor {
                 : alone.kinds().apply(piece);
     }
 
-    /** Names every root that lacks a frame, for a mark that has failed. */
+    /** Builds the error for a failed mark, naming every backup that lacks a frame. */
     private StoreException.Corrupt refusal(
             StoreException.Corrupt cause,
             BitSet roots,
@@ -382,7 +381,7 @@ final class FolderGcExecutor {
         return PieceHeader.parse(reader.read(index.get(number).id()));
     }
 
-    /** First below the pieces that are not handed over: a node that they share with others keeps all that it names. */
+    /** Marks the pieces that are not handed over first, so that nodes they share with other pieces keep all their children. */
     private void reachShare(
             BitSet roots, PoolMembership.Shared shared, ReachableFrames.Graph graph, BitSet reached)
             throws IOException {
@@ -411,7 +410,7 @@ final class FolderGcExecutor {
         return children(number, _ -> {});
     }
 
-    /** What a frame names, as far as it is held; {@code missing} is told of the rest. */
+    /** Returns the stored children of a frame, and passes the others to {@code onMissing}. */
     private int[] children(int number, Consumer<ChunkId> missing) throws IOException {
         if (index.kind(number) == FrameKind.DATA) {
             return new int[0];
@@ -435,7 +434,6 @@ final class FolderGcExecutor {
         return Arrays.copyOf(numbers, held);
     }
 
-    /** Whether a sweep would delete something now. */
     synchronized boolean ready(GcEvent.Order order, GcEvent.Standing standing) {
         return GcStateMachine.step(state, new GcEvent.SweepOrdered(order, standing))
                         .effects()
@@ -443,7 +441,7 @@ final class FolderGcExecutor {
                 instanceof GcEffect.Delete;
     }
 
-    /** Deletes what is ready, and gives its bytes back. Every pack with fossils must be sealed. */
+    /** Deletes the fossils that are due and frees their space. Every pack with fossils must be sealed. */
     List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException {
         beginWork();
         try {
@@ -458,8 +456,8 @@ final class FolderGcExecutor {
     }
 
     /**
-     * Deletes what is ready, except below a PIECE that stays held: a session may have resurrected that
-     * frame alone, and it may become a root again. Sessions go on during a walk, hence the rounds.
+     * Deletes the fossils that are due, except below a surviving PIECE: a session may have resurrected that frame alone, and it
+     * may become a root again. Loops because sessions continue during the walk.
      */
     private List<GcEffect> spareAndDelete(GcEvent.SweepOrdered ordered) throws IOException {
         BitSet spared = (BitSet) marked.clone();
@@ -511,7 +509,7 @@ final class FolderGcExecutor {
     }
 
     private void leave(BitSet gone) throws IOException {
-        // One pack at a time is in memory: its frames have numbers that follow one another.
+        // Handles one pack at a time; its frames have consecutive numbers.
         List<Integer> rewritten = new ArrayList<>();
         try {
 
@@ -545,7 +543,7 @@ final class FolderGcExecutor {
                                         + " sweep"));
     }
 
-    /** Makes holes of what no entry covers, when that is a fifth of the pack. */
+    /** Punches holes for the unindexed ranges if they make up at least a fifth of the pack. */
     private void reclaim(PackIndexFile.Content pack) throws IOException {
         List<PackBackend.ByteRange> stretches = new ArrayList<>();
         stretches.add(new PackBackend.ByteRange(0, PackFormat.HEADER_BYTES));
@@ -554,7 +552,7 @@ final class FolderGcExecutor {
             long from = (long) entry.offset() - PackFormat.RECORD_BYTES;
             long to = (long) entry.offset() + entry.frameBytes();
             if (entry.damaged()) {
-                return; // its pack stays as it is, for whoever looks into the damage
+                return; // keep a damaged pack unchanged for inspection
             }
             stretches.add(new PackBackend.ByteRange(from, to));
             kept += to - from;
@@ -564,12 +562,11 @@ final class FolderGcExecutor {
         }
     }
 
-    /** Whether so much of a pack is garbage that its bytes are worth giving back. */
     static boolean muchGarbage(long garbage, long packBytes) {
         return 5 * garbage >= packBytes;
     }
 
-    /** Reads a row of the index for each fossil of a run that has changed; no session waits for that. */
+    /** Recounts the fossils of changed runs outside the monitor, so that index reads do not block sessions. */
     CollectableStore.GcStatus collected() {
         Map<Long, BitSet> all;
         Map<Long, CollectableStore.Count> known;
@@ -595,7 +592,7 @@ final class FolderGcExecutor {
                 stateNow, counts, deleted.frames(), deleted.bytes(), index.unrepaired());
     }
 
-    // ---- explaining
+    // ---- Dry run
 
     GcPlan explain(GcEvent.Order order, GcEvent.Standing standing, GcPlan.Fates fates)
             throws IOException {

@@ -24,7 +24,7 @@ final class FolderPackBackend implements PackBackend {
     private final PooledPackReader readers;
     private final ManifestNodeReadAhead nodes;
 
-    /** The home in a store's folder, which need not exist; touches no file. */
+    /** Does no I/O; the folder need not exist. */
     FolderPackBackend(Path folder, DiskIo disk) {
         this.packs = folder.resolve(PACKS);
         this.disk = disk;
@@ -46,7 +46,7 @@ final class FolderPackBackend implements PackBackend {
         }
     }
 
-    /** Removes what a dead process was about to put in the place of a file. The caller has the store's lock. */
+    /** Deletes the temporary files left by a crash. The caller holds the store's lock. */
     void removeTemporary() throws IOException {
         List<Path> left = new ArrayList<>();
         try (DirectoryStream<Path> files =

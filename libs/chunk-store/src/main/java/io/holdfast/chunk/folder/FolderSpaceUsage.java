@@ -20,8 +20,8 @@ import java.util.TreeMap;
  * Accounts for the files in a store's folder at one moment: their lengths, and the reason for each byte outside a durable frame.
  * Changes nothing; not thread-safe.
  *
- * <p>A length counts holes, which stand in a group of their own. What a file gains or loses after the
- * moment is not in it. Files that may not be looked at, and folders themselves, have no bytes here.
+ * <p>Lengths include holes, which are reported as a separate group. Later changes, inaccessible files and the folders
+ * themselves are not counted.
  */
 final class FolderSpaceUsage {
     /** Why bytes without a durable frame are in the folder. */
@@ -66,7 +66,6 @@ final class FolderSpaceUsage {
         this.packs = packs;
     }
 
-    /** Looks at all files in the folder of a store. */
     static FolderSpaceUsage in(Path folder) throws IOException {
         Path real = folder.toRealPath();
         Path packs = real.resolve(FolderPackBackend.PACKS).toRealPath();
@@ -160,12 +159,10 @@ final class FolderSpaceUsage {
     }
 
     /**
-     * What the folder holds beside the durable frames. Reads a record header for every deleted frame
-     * whose bytes are still there.
+     * Groups the bytes outside durable frames by reason. Reads one record header per deleted frame that still takes space.
      *
-     * @param index the frames; those of one pack stand together and by rising offset
-     * @param end number of the first frame that is not durable
-     * @param gone frames that a sweep has removed
+     * @param end the number of the first frame that is not durable
+     * @param removed the frames that a sweep has removed
      */
     List<GcPlan.Group> around(ChunkIndex index, int end, BitSet gone, PackBackend home)
             throws IOException {
@@ -194,9 +191,8 @@ final class FolderSpaceUsage {
     }
 
     /**
-     * What is between the frames of a pack. A whole record header there is of a deleted frame (or of
-     * one whose id is damaged, which only its bytes would tell); zeros instead are a hole up to the
-     * next frame, and anything else is damage.
+     * Classifies the bytes between a pack's frames. An intact record header marks a deleted frame (or one with a damaged id),
+     * zeros are a hole up to the next frame, and anything else is damage.
      */
     private final class Gaps {
         private final int pack;
@@ -216,7 +212,7 @@ final class FolderSpaceUsage {
             add(Reason.HEADERS, at);
         }
 
-        /** Goes on behind this frame. */
+        /** Classifies the gap before the frame, and moves past the frame. */
         void before(ChunkIndex.Located frame) throws IOException {
             look(Math.min((long) frame.offset() - PackFormat.RECORD_BYTES, packBytes));
             at = Math.min((long) frame.offset() + frame.frameBytes(), packBytes);
@@ -227,7 +223,7 @@ final class FolderSpaceUsage {
             if (at < to
                     && home instanceof BucketPackBackend sent
                     && sent.maps.of(pack).isInBucket()) {
-                // A look at each record header would be a request.
+                // Use the map, since reading each record header would cost a bucket request.
                 long stored = sent.maps.of(pack).stored.bytes(at, to);
                 deleted += stored;
                 holes += to - at - stored;

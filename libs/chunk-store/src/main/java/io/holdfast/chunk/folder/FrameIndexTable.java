@@ -9,20 +9,23 @@ import java.nio.ByteBuffer;
  * ({@link HeapFrameIndexTable}) or in a file ({@link IndexRunFile}). Thread-safe.
  */
 interface FrameIndexTable extends AutoCloseable {
-    /** How many rows it has. */
     int size();
 
-    /** A row by its place. @throws Rotten */
+    /** @throws CorruptTable if the row fails its checksum */
     Row row(int place);
 
-    /** The last place before {@code end} whose row has this key and is not damaged; -1 for none. @throws Rotten */
+    /**
+     * Returns the last undamaged row before {@code end} with this key, or -1.
+     *
+     * @throws CorruptTable if a checksum fails
+     */
     int find(IdWords key, int end);
 
-    /** Gives back what the collector of the heap would not. */
+    /** Releases off-heap resources. */
     @Override
     default void close() {}
 
-    /** An id as four numbers. */
+    /** A chunk id as four longs. */
     record IdWords(long a, long b, long c, long d) {
         static IdWords of(ChunkId id) {
             ByteBuffer in = ByteBuffer.wrap(id.bytes());
@@ -34,7 +37,7 @@ interface FrameIndexTable extends AutoCloseable {
             return ChunkId.of(out.putLong(a).putLong(b).putLong(c).putLong(d).array());
         }
 
-        /** Whoever chooses ids and does not know the salt cannot make their hashes alike. */
+        /** The secret salt prevents clients from choosing ids whose hashes collide. */
         long hash(long salt) {
             return mix(mix(mix(mix(mix(salt, a), b), c), d), salt);
         }
@@ -68,7 +71,7 @@ interface FrameIndexTable extends AutoCloseable {
             return new Row(IdWords.of(entry.id()), pack, entry.offset(), shape | sign);
         }
 
-        /** Stands for a frame of which only the pack is known. */
+        /** Returns a placeholder for a frame of which only the pack is known. */
         static Row none(int pack) {
             return new Row(new IdWords(0, 0, 0, 0), pack, 0, FrameKind.DATA.code() << LENGTH_BITS);
         }
@@ -92,7 +95,7 @@ interface FrameIndexTable extends AutoCloseable {
         }
     }
 
-    /** Bytes of a table's file are not those that were written; the message says which. */
+    /** A table's file is damaged; the message gives the offset. */
     final class CorruptTable extends RuntimeException {
         private static final long serialVersionUID = 1;
 

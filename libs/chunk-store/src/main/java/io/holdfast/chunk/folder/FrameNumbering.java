@@ -12,7 +12,7 @@ final class FrameNumbering {
     /** A bit for each gap, from {@link #first} up to the last gap. */
     private final long[] gaps;
 
-    /** How many rows stand before each word of {@link #gaps}, and before what follows the last one. */
+    /** The number of rows before each word of {@link #gaps}; the last element is the total. */
     private final int[] rowsBefore;
 
     /** @param gaps counted from {@code first} */
@@ -35,7 +35,7 @@ final class FrameNumbering {
         return at >>> 6 < gaps.length && (gaps[at >>> 6] >>> at & 1) != 0;
     }
 
-    /** The place of a number's row; for a gap, of the next row. */
+    /** For a gap, returns the index of the next row. */
     int place(int number) {
         int at = number - first;
         int word = at >>> 6;
@@ -44,7 +44,6 @@ final class FrameNumbering {
                 : rowsBefore[word] + Long.bitCount(~gaps[word] & (1L << at) - 1);
     }
 
-    /** The number of the row at a place. */
     int number(int place) {
         if (place >= rowsBefore[gaps.length]) {
             return first + Long.SIZE * gaps.length + place - rowsBefore[gaps.length];

@@ -8,7 +8,7 @@ final class GcProgressCounter {
     private final AtomicLong done = new AtomicLong();
     private volatile long total;
 
-    /** Begins at none of so many steps; 0 when they are not known. */
+    /** @param totalSteps 0 if unknown */
     void reset(long steps) {
         done.set(0);
         total = steps;

@@ -7,7 +7,7 @@ import java.util.Arrays;
  * bytes, and capacity doubles when full. Rows with the same low hash bits are chained, newest first.
  */
 final class HeapFrameIndexTable implements FrameIndexTable {
-    /** What a row takes at most, with the room beside it that is not used yet. */
+    /** Includes unused capacity. */
     static final int MOST_BYTES_EACH = 104;
 
     private static final int FIRST_ROOM = 64;
@@ -15,10 +15,10 @@ final class HeapFrameIndexTable implements FrameIndexTable {
     private final long salt;
     private long[] keys = new long[4 * FIRST_ROOM];
 
-    /** Of each row its pack, offset and shape. */
+    /** The pack, offset and shape of each row. */
     private int[] rest = new int[3 * FIRST_ROOM];
 
-    /** Places, counted from 1 so that 0 ends a chain: the first of each chain, and the one after each row. */
+    /** The hash chains, as row indexes plus one, so that 0 ends a chain. */
     private int[] heads = new int[FIRST_ROOM];
 
     private int[] next = new int[FIRST_ROOM];

@@ -20,8 +20,8 @@ import java.util.UUID;
  *
  * <p>The rows are sorted by the high 39 bits of their salted hash, and that order is cut into buckets of about 16. A
  * look-up reads one bucket of the filter, which has 16 more bits of each hash: they turn away all but one in 4,000 of the
- * ids that are absent. Only then it reads a place and a row. The filter takes 2.5 bytes a frame and should stay in
- * memory; the other 52 bytes need not.
+ * ids that are absent. Only then does it read a row index ("place") and a row. The filter takes 2.5 bytes a frame and should
+ * stay in memory; the other 52 bytes need not.
  *
  * <p>Every lookup, including a miss, verifies the bytes it uses. So opening reads only the summary, and later corruption is still
  * detected. Checksums are {@link IdWords#mix} over the salt, the position and the bytes.
@@ -57,13 +57,13 @@ final class IndexRunFile implements FrameIndexTable {
             ValueLayout.JAVA_CHAR_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
     /**
-     * What a run was made from: one pack and its index.
+     * Identifies a pack and index from which a run was built.
      *
-     * @param frames that the index lists
-     * @param frameBytes of them
-     * @param packBytes the length of the pack as its index has it
-     * @param fileBytes the length that the pack had
-     * @param digest of the index, see {@link PackIndexFile#digest}
+     * @param frames the number of indexed frames
+     * @param frameBytes their total size
+     * @param packBytes the pack's length according to its index
+     * @param fileBytes the pack's actual length
+     * @param digest see {@link PackIndexFile#digest}
      */
     record Listing(
             int pack, int frames, long frameBytes, long packBytes, long fileBytes, long digest) {
@@ -78,7 +78,7 @@ final class IndexRunFile implements FrameIndexTable {
         }
     }
 
-    /** What a run says of itself; {@code pieces} and {@code damaged} are places of rows. */
+    /** The metadata at the end of a run file. {@code pieces} and {@code damaged} hold row indexes. */
     record Summary(
             UUID incarnation, long salt, List<Listing> packs, BitSet pieces, BitSet damaged) {}
 
@@ -110,10 +110,10 @@ final class IndexRunFile implements FrameIndexTable {
         this.marksAt = bucketsAt + 8L * (buckets + 1);
         this.placesAt = marksAt + 2 * rows;
         require(rows <= PLACES && placesAt + 4 * rows == end - length, "it has a wrong length");
-        require(Math.max(summary.pieces.length(), summary.damaged.length()) <= size, "it is odd");
+        require(Math.max(summary.pieces.length(), summary.damaged.length()) <= size, "it is malformed");
     }
 
-    /** Maps a run and reads its summary. @throws IOException that says why it is none */
+    /** Maps a run and reads its summary. @throws IOException if the file is not a valid run */
     static IndexRunFile open(Path path) throws IOException {
         MappedFile file = MappedFile.of(path);
         try {
@@ -125,12 +125,12 @@ final class IndexRunFile implements FrameIndexTable {
     }
 
     private static Summary summary(ByteBuffer in) throws IOException {
-        require(in.remaining() >= 36 && in.getInt() == MAGIC, "it is no run of an index");
+        require(in.remaining() >= 36 && in.getInt() == MAGIC, "it is not an index run");
         require(in.getInt() == VERSION, "another release has written it, in another layout");
         UUID incarnation = new UUID(in.getLong(), in.getLong());
         long salt = in.getLong();
         int count = in.getInt();
-        require(count > 0 && count <= in.remaining() / LISTING_BYTES, "it is odd");
+        require(count > 0 && count <= in.remaining() / LISTING_BYTES, "it is malformed");
         List<Listing> packs = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             packs.add(
@@ -142,14 +142,14 @@ final class IndexRunFile implements FrameIndexTable {
                             in.getLong(),
                             in.getLong()));
             Listing one = packs.getLast();
-            require(one.frames >= 0 && one.packBytes >= PackFormat.HEADER_BYTES, "it is odd");
+            require(one.frames >= 0 && one.packBytes >= PackFormat.HEADER_BYTES, "it is malformed");
         }
         return new Summary(incarnation, salt, packs, bits(in), bits(in));
     }
 
     private static BitSet bits(ByteBuffer in) throws IOException {
         int length = in.remaining() < 4 ? -1 : in.getInt();
-        require(length >= 0 && length <= in.remaining(), "it is odd");
+        require(length >= 0 && length <= in.remaining(), "it is malformed");
         byte[] bytes = new byte[length];
         in.get(bytes);
         return BitSet.valueOf(bytes);
@@ -169,12 +169,12 @@ final class IndexRunFile implements FrameIndexTable {
         return summary;
     }
 
-    /** Asks the kernel for the filter: in one go that takes a fraction of what its pages take one by one. */
+    /** Loads the filter into the page cache, which is much faster than faulting it in page by page. */
     void loadFilter() {
         try {
             file.inOrder().asSlice(bucketsAt, placesAt - bucketsAt).load();
         } catch (InternalError e) {
-            // A page cannot be read: the first look-up that needs it has the run made again.
+            // A page is unreadable; the first lookup that needs it rebuilds the run.
         }
     }
 
@@ -234,7 +234,7 @@ final class IndexRunFile implements FrameIndexTable {
         return found;
     }
 
-    /** The place of the i-th of the sorted rows. */
+    /** Returns the index of the i-th row in hash order. */
     private int place(int i) {
         long at = placesAt + 4L * i;
         int stored = file.atRandom().get(INT, at);
@@ -245,7 +245,7 @@ final class IndexRunFile implements FrameIndexTable {
         return place;
     }
 
-    /** The place of the i-th of the sorted rows, if it is one that {@link #find} looks for; else -1. */
+    /** Returns the index of the i-th row in hash order if it satisfies {@link #find}, else -1. */
     private int candidate(int i, IdWords key, long sought, int end) {
         int place = place(i);
         Row row = row(file.atRandom(), place);
@@ -260,7 +260,7 @@ final class IndexRunFile implements FrameIndexTable {
         return new CorruptTable("it is damaged near offset " + at);
     }
 
-    /** Whoever reads on gets an {@link IllegalStateException}. */
+    /** Later reads throw {@link IllegalStateException}. */
     @Override
     public void close() {
         file.arena().close();
@@ -295,9 +295,9 @@ final class IndexRunFile implements FrameIndexTable {
         return IdWords.mix(IdWords.mix(IdWords.mix(salt, bucket), from), to);
     }
 
-    /** Writes a run: is given all rows, then finished. Takes 8 bytes of heap for each row. For one thread. */
+    /** Writes a run file, using 8 bytes of heap per row. Add all rows, then call {@link #finish}. Not thread-safe. */
     static final class Writer implements Closeable {
-        /** Unwritten pages count as memory, and hold up the fsyncs of packs. */
+        /** Limits dirty pages, which count as memory and delay the fsyncs of packs. */
         private static final int SYNC_BYTES = 32 << 20;
 
         private final PackBackend.Appender file;
@@ -376,7 +376,6 @@ final class IndexRunFile implements FrameIndexTable {
             return out.putInt(length).putInt(PackFormat.crc(out.array(), 0, length)).array();
         }
 
-        /** The buffer, with room for a row. */
         private ByteBuffer room() throws IOException {
             if (buffer.remaining() < ROW_BYTES) {
                 flush();

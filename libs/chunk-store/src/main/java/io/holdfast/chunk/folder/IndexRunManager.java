@@ -32,19 +32,18 @@ final class IndexRunManager {
     private final @Nullable DiskIo disk;
     private final Consumer<String> news;
 
-    /** Gives a run its rows. */
+    /** Supplies the rows of a new run. */
     interface Rows {
         void into(Sink sink) throws IOException;
     }
 
-    /** Takes rows. */
     interface Sink {
         void add(FrameIndexTable.Row row) throws IOException;
     }
 
     /**
-     * @param disk null to change nothing
-     * @param news is told what an operator may want to know
+     * @param disk null for read-only use
+     * @param listener receives messages for the operator
      */
     IndexRunManager(Path store, UUID incarnation, @Nullable DiskIo disk, Consumer<String> news) {
         this.folder = store.resolve(NAME);
@@ -66,7 +65,7 @@ final class IndexRunManager {
         news.accept(what);
     }
 
-    /** Opens the runs that are true, by their first packs; of two that overlap the wider one. Removes all others. */
+    /** Opens the valid runs, keyed by first pack, and deletes all others. Of two overlapping runs, keeps the wider one. */
     NavigableMap<Integer, IndexRunFile> open(StoreStartupScan packs) {
         NavigableMap<Integer, IndexRunFile> runs = new TreeMap<>();
         int covered = 0;
@@ -99,7 +98,7 @@ final class IndexRunManager {
         return runs;
     }
 
-    /** By rising first pack, then by falling last one. */
+    /** Sorted by ascending first pack, then descending last pack. */
     private List<Path> files() {
         List<Path> files = new ArrayList<>();
         if (Files.isDirectory(folder)) {
@@ -121,7 +120,7 @@ final class IndexRunManager {
         return folder.resolve(String.format(Locale.ROOT, "%010d-%010d.run", first, last));
     }
 
-    /** Writes a run, in the place of one of the same packs if there is one. A failure leaves nothing. */
+    /** Writes a run atomically, replacing any run of the same packs. */
     IndexRunFile write(List<Listing> packs, long salt, Rows rows) throws IOException {
         if (disk == null) {
             throw new IOException("the store is only read");
@@ -144,7 +143,7 @@ final class IndexRunManager {
         }
     }
 
-    /** Removes a file. One that stays does no harm, and is looked at again by the next opening. */
+    /** Best effort: a leftover file is harmless and is checked again at the next open. */
     void remove(Path file) {
         try {
             if (disk != null) {

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * a table in the heap whose packs are sealed         its rows
  * runs of which the first is small beside the rest   their rows, up to 64 times runFrames
  * a run whose packs were swept                       its rows that stay
- * a run that was found rotten                        the indexes of its packs, at once
+ * a run that was found faulty                        the indexes of its packs, at once
  * </pre>
  *
  * <p>One thread does the first kind, and another the rest. No step changes a number or an answer, so each may fail or be left out.
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 final class IndexTables {
     private static final int MOST_RUN_FRAMES = 1 << 23;
 
-    /** Runs of smaller tables than this are written by whoever asks for upkeep: a thread would cost more. */
+    /** Smaller runs are written on the requesting thread, since starting a thread would cost more. */
     private static final int WORTH_A_THREAD = 1 << 12;
 
     private static final int MOST_REPAIRS = 3;
@@ -52,10 +52,13 @@ final class IndexTables {
     private final int runFrames;
     private final SecureRandom salts = new SecureRandom();
 
-    /** Held while runs are replaced, or the index of a pack is written. Taken before {@link #heapWork}, and that before this monitor. */
+    /** Held while runs are replaced or a pack index is written. Lock order: this lock, {@link #flushLock}, the monitor. */
     private final ReentrantLock work = new ReentrantLock(true);
 
-    /** The same for tables in the heap. A merge may take minutes, in which one client could fill the heap, and have all refused. */
+    /**
+     * Held while heap tables are replaced. Separate because a merge may take minutes, in which one client could fill the heap
+     * and block all backups.
+     */
     private final ReentrantLock heapWork = new ReentrantLock(true);
 
     private final CoalescingTask freeing;
@@ -65,21 +68,21 @@ final class IndexTables {
     private volatile boolean closed;
     private volatile @Nullable IOException failure;
 
-    /** Numbers that the indexes of their packs list no more. Guarded by this, as what follows. */
+    /** The frames that their pack's index no longer lists. Guarded by {@code this}. */
     private final BitSet unlisted = new BitSet();
 
-    /** A table in its place. What is not final, and {@link #sealed}, is guarded by the monitor of all tables. */
+    /** A table with its range of frames and packs. Mutable state is guarded by the enclosing instance. */
     private static final class Part {
         final FrameIndexTable table;
         final FrameNumbering numbering;
         final int firstPack;
 
-        /** What the index of each sealed pack says now. */
+        /** The current listing of each sealed pack. */
         final NavigableMap<Integer, Listing> sealed = new TreeMap<>();
 
         int packs;
 
-        /** The number after its last one. */
+        /** The end of the frame number range, exclusive. */
         int end;
 
         /** Whether its table has rows that its packs list no more. */
@@ -121,7 +124,7 @@ final class IndexTables {
                         });
     }
 
-    // ---- growing
+    // ---- Adding frames
 
     private int end() {
         return parts.isEmpty() ? 0 : parts.getLast().end;
@@ -139,7 +142,11 @@ final class IndexTables {
         append(new Part(run, numbering, run.summary().packs(), Math.addExact(end(), run.size())));
     }
 
-    /** Begins a pack after all others. @return whether that has ended a table */
+    /**
+     * Starts the next pack.
+     *
+     * @return whether this started a new table
+     */
     synchronized boolean begin(int pack) {
 
         boolean another =
@@ -161,7 +168,6 @@ final class IndexTables {
         last.end++;
     }
 
-    /** Notes that a pack has its index, which lists all its frames. */
     synchronized void sealed(Listing listing) {
         ofPack(listing.pack()).sealed.put(listing.pack(), listing);
     }
@@ -174,7 +180,7 @@ final class IndexTables {
         return parts.get(BinarySearch.first(0, parts.size(), i -> !begun.test(parts.get(i))) - 1);
     }
 
-    /** Whether the tables in the heap take all the memory that they may, as no runs can be written. */
+    /** Whether the heap tables exceed their budget, which happens when runs cannot be written. */
     boolean fillHeap() {
         return !fitsHeap(0);
     }
@@ -187,7 +193,7 @@ final class IndexTables {
         return rows * HeapFrameIndexTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
     }
 
-    // ---- reading
+    // ---- Lookup
 
     /** The highest number whose row has this key and is not damaged, and that passes a test; -1 for none. */
     int find(IdWords key, IntPredicate test) {
@@ -243,7 +249,7 @@ final class IndexTables {
                                 : Optional.of(part.table.row(part.numbering.place(number))));
     }
 
-    /** The first of the numbers {@code [from, to)} of one pack whose frame ends after an offset; {@code to} for none. */
+    /** Returns the first frame in {@code [from, to)}, all of one pack, that ends after {@code offset}; {@code to} if none does. */
     int firstAfter(int from, int to, long offset) {
         return ask(
                 from,
@@ -258,7 +264,7 @@ final class IndexTables {
                 });
     }
 
-    /** Asks the table that has a number. */
+    /** Queries the table that covers a frame number, retrying if it is replaced or corrupt. */
     private <T> T ask(int number, Function<Part, T> question) {
         for (int repairs = 0; ; ) {
             Part part = last(parts, one -> one.numbering.first() <= number);
@@ -271,11 +277,11 @@ final class IndexTables {
     }
 
     /**
-     * Makes it worth while to ask again after a table has failed. An {@link InternalError} is how the JVM tells that a
-     * mapped page could not be read.
+     * Prepares a retry after a table has failed, rebuilding it if necessary. The JVM reports an unreadable mapped page as
+     * {@link InternalError}.
      *
-     * @return how many runs were made again for it
-     * @throws UncheckedIOException when there is no answer until the store is opened again
+     * @return the number of runs rebuilt
+     * @throws UncheckedIOException if lookups will fail until the store is reopened
      */
     private int recover(Part part, Throwable why, int repairs) {
         if (closed) {
@@ -313,7 +319,7 @@ final class IndexTables {
 
     private void remake(Part part, int repairs) throws IOException {
         if (repairs == MOST_REPAIRS) {
-            throw new IOException("its disk gives back other bytes than it was given");
+            throw new IOException("its disk keeps returning corrupt data");
         }
         List<Listing> listings = listings(List.of(part));
         IndexRunManager.Rows rows =
@@ -344,14 +350,14 @@ final class IndexTables {
         return Optional.ofNullable(failure);
     }
 
-    // ---- sweeping
+    // ---- Sweeping
 
     /**
-     * Gives a sealed pack an index without some of its frames.
+     * Rewrites a sealed pack's index without its swept frames.
      *
      * @param first the number of the pack's first frame
-     * @param end the number after its last one
-     * @param gone all its frames that sweeps have removed, counted from {@code first}
+     * @param end the number after its last frame
+     * @param removed all its swept frames, relative to {@code first}
      */
     void unlist(int pack, int first, int end, BitSet gone) throws IOException {
         work.lock();
@@ -369,7 +375,8 @@ final class IndexTables {
             List<PackIndexFile.Entry> stay = new ArrayList<>();
             for (int n = gone.nextClearBit(0); n < end - first; n = gone.nextClearBit(n + 1)) {
                 Row row = row(first + n).orElseThrow();
-                // What a short pack lacks is found anew by each opening: the pack may come back.
+                // Truncation is detected at each open and not persisted, since the full pack may be
+                // restored.
                 boolean damaged = row.damaged() && row.end() <= old.fileBytes();
                 stay.add(
                         new PackIndexFile.Entry(
@@ -398,22 +405,21 @@ final class IndexTables {
         }
     }
 
-    // ---- upkeep
+    // ---- Maintenance
 
-    /** Has all upkeep done that is due, by threads that end then. What fails is told, and tried with the next call. */
+    /** Starts the flushes and merges that are due. Failures are reported, and retried on the next call. */
     void keepUp() {
         if (!dueInHeap().isEmpty() || !dueOnDisk().isEmpty()) {
             freeing.ask();
         }
     }
 
-    /** Waits until no upkeep is in progress. */
     void awaitUpkeep() throws InterruptedException {
         freeing.await();
         merging.await();
     }
 
-    /** Writes the runs that free the heap, in the caller's thread. */
+    /** Writes the finished heap tables to run files, on the calling thread. */
     void freeHeap() {
         writeRuns(heapWork, this::dueInHeap);
     }
@@ -445,7 +451,7 @@ final class IndexTables {
         return !closed && failure == null && folder.isWritten();
     }
 
-    /** The table in the heap in whose place a run should be written next; none when all is well. */
+    /** Returns at most one heap table whose packs are all sealed. */
     private synchronized List<Part> dueInHeap() {
         return parts.stream()
                 .filter(part -> mayWrite() && !part.isRun() && part != parts.getLast())
@@ -454,7 +460,7 @@ final class IndexTables {
                 .toList();
     }
 
-    /** The same of runs. */
+    /** Returns the next runs to merge, or a swept run to rewrite; empty if nothing is due. */
     private synchronized List<Part> dueOnDisk() {
         for (int first = 0; mayWrite() && first < parts.size(); first++) {
             List<Part> merged = merged(first);
@@ -469,8 +475,8 @@ final class IndexTables {
     }
 
     /**
-     * The runs from one on that fit into one, if the first is at most a third of them; or half, if no more will fit. So
-     * a row is written about five times, and a store has up to eight runs beside those that are at least half full.
+     * Returns the runs from {@code first} on that fit into one, if the first has at most a third of their rows (half, if no
+     * more fit). A row is thus written about five times, and at most eight runs are less than half full.
      */
     private List<Part> merged(int first) {
         long most = Math.min(64L * runFrames, MOST_RUN_FRAMES);
@@ -492,7 +498,7 @@ final class IndexTables {
         return of.stream().flatMap(part -> part.sealed.values().stream()).toList();
     }
 
-    /** The numbers of these neighbours that no pack lists, counted from their first. */
+    /** Returns the unlisted frames of adjacent tables, relative to their first number. */
     private synchronized BitSet gaps(List<Part> of) {
         return unlisted.get(of.getFirst().numbering.first(), of.getLast().end);
     }
@@ -519,7 +525,7 @@ final class IndexTables {
         }
     }
 
-    /** A table was made again while it was copied. */
+    /** A table was rebuilt while it was being copied. */
     private static final class Replaced extends IOException {
         private static final long serialVersionUID = 1;
     }
@@ -549,7 +555,7 @@ final class IndexTables {
         }
     }
 
-    /** Ends the upkeep, and lets go of all runs. */
+    /** Stops maintenance and closes all runs. */
     void close() {
         synchronized (this) {
             if (closed) {

@@ -16,7 +16,7 @@ public final class LegacyStoreDetector {
 
     private LegacyStoreDetector() {}
 
-    /** Refuses a store of format 1, and only reads. One that cannot be read passes: opening it reports that. */
+    /** Changes nothing. An unreadable store passes, because opening it reports the error. */
     public static void refuse(Path folder) throws StoreException.Corrupt {
         if (isIn(folder.resolve(FolderPackBackend.PACKS))) {
             throw new StoreException.Corrupt(LegacyFormatMessage.refusal("The store " + folder));

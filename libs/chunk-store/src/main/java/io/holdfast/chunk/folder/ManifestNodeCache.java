@@ -37,7 +37,7 @@ final class ManifestNodeCache {
         long end;
         long takenBytes;
 
-        /** A store may be read where it is mounted read-only. */
+        /** Falls back to the system's temporary folder, since the store may be mounted read-only. */
         Scratch(Path folder) throws IOException {
             Path name =
                     Files.isWritable(folder)
@@ -53,13 +53,12 @@ final class ManifestNodeCache {
         }
     }
 
-    /** @param folder on whose disk the file is to be */
+    /** @param folder where the cache file is created */
     ManifestNodeCache(Path folder, PackBackend home) {
         this.folder = folder;
         this.home = home;
     }
 
-    /** Whether the nodes of a pack are here. */
     synchronized boolean has(int pack) {
         used = true;
         return scratch != null && scratch.starts.containsKey(pack);
@@ -70,7 +69,7 @@ final class ManifestNodeCache {
         Scratch open = scratch;
         Long start = open == null ? null : open.starts.get(pack);
         if (open == null || start == null) {
-            throw new IOException("Pack " + pack + " is not on the shelf");
+            throw new IOException("Pack " + pack + " is not in the manifest cache");
         }
         open.file.seek(start + offset);
         open.file.readFully(target);
@@ -82,12 +81,12 @@ final class ManifestNodeCache {
             try {
                 fetch(map);
             } catch (IOException e) {
-                // Reads go on at the bucket, and tell of its trouble themselves.
+                // Reads fall back to the bucket and report its errors themselves.
             }
         }
     }
 
-    /** Due again after as many more: there may have been no room. */
+    /** True again after each further round of misses, since the last fetch may have lacked disk space. */
     private synchronized boolean isDue(PackLocationMap map) {
         long blocks = Math.ceilDiv(map.stored.bytes(), BucketCache.BLOCK_BYTES);
         return misses.merge(map.pack, 1, Integer::sum) % (blocks + 1) == 0;
@@ -134,7 +133,7 @@ final class ManifestNodeCache {
         }
     }
 
-    /** Gives the room back if no node was asked for since the last call. */
+    /** Frees the file if no node was requested since the last call. */
     synchronized void clearIfIdle() throws IOException {
         if (!used) {
             clear();

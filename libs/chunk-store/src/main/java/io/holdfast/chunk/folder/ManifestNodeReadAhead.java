@@ -16,9 +16,9 @@ record ManifestNodeReadAhead(Packs packs, LongSupplier clock) {
 
     private static final long SEEK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** Where bytes of packs come from. */
+    /** A source of pack bytes. */
     interface Packs {
-        /** As {@link PackBackend#read(int, long, byte[])}; of a pack that ends too early, all that it has is read first. */
+        /** Like {@link PackBackend#read(int, long, byte[])}. If the pack ends early, reads the available bytes before failing. */
         void read(int pack, long offset, byte[] target) throws IOException;
     }
 
@@ -30,7 +30,7 @@ record ManifestNodeReadAhead(Packs packs, LongSupplier clock) {
             try {
                 packs.read(pack, offset - offset % WINDOW_BYTES, new byte[WINDOW_BYTES]);
             } catch (IOException e) {
-                // The pack's end, or damage that whoever needs those bytes will be told of.
+                // End of the pack, or damage that a real read of those bytes will report.
             }
         }
     }

@@ -22,7 +22,7 @@ record MappedFile(Arena arena, MemorySegment inOrder, MemorySegment atRandom) {
     private static final int MADV_RANDOM = 1;
     private static final MethodHandle MADVISE = madvise();
 
-    /** Maps all of a file. An interrupt neither stops that nor is lost. */
+    /** Maps a whole file uninterruptibly, preserving the interrupt status. */
     static MappedFile of(Path file) throws IOException {
         boolean interrupted = false;
         try {
@@ -51,7 +51,7 @@ record MappedFile(Arena arena, MemorySegment inOrder, MemorySegment atRandom) {
 
     private static MemorySegment atRandom(MemorySegment mapping) throws IOException {
         try {
-            // It is advice: where the kernel takes none, all works as well, with more reading.
+            // Only a hint: a failure merely causes more read-ahead.
             var _ = (int) MADVISE.invokeExact(mapping, mapping.byteSize(), MADV_RANDOM);
             return mapping;
         } catch (Throwable e) {

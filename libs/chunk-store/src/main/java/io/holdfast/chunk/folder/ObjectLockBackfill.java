@@ -36,7 +36,7 @@ final class ObjectLockBackfill {
         return next == 0;
     }
 
-    /** Only for a bucket that has object lock. */
+    /** Queues the next batch of packs. Call only if the bucket has object lock. */
     void goOn() throws IOException {
         int from = Math.min(next, home.backlog.highestSent());
         int to = Math.max(0, from - PACKS_A_ROUND);

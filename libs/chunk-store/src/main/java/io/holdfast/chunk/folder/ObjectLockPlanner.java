@@ -22,17 +22,17 @@ import java.util.Map;
  * number, at any nesting depth.
  *
  * <p>Each node that is only in the bucket costs a request, and a compromised client controls their number. So one step of a walk
- * reads at most {@value #FAR_READS} of them and {@value #STEPS} others. Not thread-safe.
+ * reads at most {@link #FAR_READS} of them and {@link #STEPS} others. Not thread-safe.
  */
 final class ObjectLockPlanner {
     private static final Duration LONGEST_STEP = Duration.ofDays(7);
     private static final int MAX_REMEMBERED = 4;
     private static final int FAR_READS = 32;
 
-    /** Of small nodes on the disk: some seconds. */
+    /** A few seconds of work for small nodes on disk. */
     private static final int STEPS = 1 << 17;
 
-    /** Is told of a pack that is needed until a time, in seconds since 1970. */
+    /** Receives each pack that must be locked, with the expiry in epoch seconds. */
     interface LockListener {
         void until(int pack, long seconds) throws IOException;
     }
@@ -41,7 +41,7 @@ final class ObjectLockPlanner {
     private final FolderGcExecutor.Reader reader;
     private final PackBackend home;
 
-    /** For the last few times: the nodes below which all is needed until then already. */
+    /** For the last few expiry times, the nodes whose subtrees are already covered. */
     private final Map<Long, FrameSet> walked = new LinkedHashMap<>();
 
     ObjectLockPlanner(ChunkIndex index, FolderGcExecutor.Reader reader, PackBackend home) {
@@ -50,16 +50,17 @@ final class ObjectLockPlanner {
         this.home = home;
     }
 
-    /** When a lock ends in the bucket that began at that time, in seconds since 1970. */
+    /** Returns the rounded-up expiry of an object lock, in epoch seconds. */
     static long until(long beganMicros, Duration lock) {
         long step = Math.clamp(lock.toSeconds() / 8, 1, LONGEST_STEP.toSeconds());
         return Math.ceilDiv(Math.ceilDiv(beganMicros, 1_000_000) + lock.toSeconds(), step) * step;
     }
 
     /**
-     * Tells what the pieces in a sealed pack need. A lock counts from the pack's last write, as the collector's does.
+     * Reports the locks that the pieces in a sealed pack need. As in garbage collection, a lock runs from the pack's last
+     * write.
      *
-     * @return false when that was only a part: {@link #walks} has the rest
+     * @return false if unfinished; use {@link #newWalks} to complete it
      */
     boolean find(int pack, LockListener needed) throws IOException {
         boolean all = true;
@@ -69,7 +70,7 @@ final class ObjectLockPlanner {
         return all;
     }
 
-    /** One for each locked piece in a sealed pack; none has begun. */
+    /** Creates a walk for each locked piece in a sealed pack. */
     List<Walk> walks(int pack) throws IOException {
         List<Walk> walks = new ArrayList<>();
         List<PackIndexFile.Entry> entries =
@@ -84,7 +85,7 @@ final class ObjectLockPlanner {
             try {
                 piece = PieceHeader.parse(reader.read(entry.id()));
             } catch (StoreException.Missing | StoreException.Corrupt e) {
-                continue; // swept; or put back into a later pack, and found there
+                continue; // swept, or repaired into a later pack and handled there
             }
             Duration lock = FolderGcExecutor.lock(piece);
             if (!piece.part() && !lock.isZero()) {
@@ -94,7 +95,7 @@ final class ObjectLockPlanner {
         return walks;
     }
 
-    /** Through the manifest of one piece. */
+    /** A resumable walk through one piece's manifest. */
     final class Walk {
         private final int pack;
         private final ChunkId root;
@@ -115,7 +116,11 @@ final class ObjectLockPlanner {
             return until > time.getEpochSecond();
         }
 
-        /** Tells of more packs. After a failure it goes on where it was. @return whether that was all */
+        /**
+         * Runs one bounded step and reports the new packs. Can resume after a failure.
+         *
+         * @return whether the walk is complete
+         */
         boolean goOn(LockListener needed) throws IOException {
             FrameSet known = walked.getOrDefault(until, new FrameSet());
             reach(root, known);
@@ -127,7 +132,7 @@ final class ObjectLockPlanner {
                     byte[] node = reader.read(at.id());
                     Frame.parse(node, 0, node.length).children().forEach(id -> reach(id, known));
                 } catch (StoreException.Missing | StoreException.Corrupt e) {
-                    // Nobody knows what is below a damaged node: it may be anywhere.
+                    // The children of a damaged node are unknown, so lock all earlier packs.
                     home.packs().headSet(pack).forEach(packs::set);
                 } catch (IOException | RuntimeException e) {
                     waiting.add(number);

@@ -30,9 +30,9 @@ interface PackBackend extends Closeable {
     Appender appendTo(int pack, long length) throws IOException;
 
     /**
-     * Makes durable which packs there are.
+     * Makes the creation and deletion of packs durable.
      *
-     * @throws NotOpened when the home has not even tried
+     * @throws NotOpened if the sync could not be attempted
      */
     void syncNames() throws IOException;
 
@@ -45,35 +45,35 @@ interface PackBackend extends Closeable {
     /** The index that a pack was last sealed with. */
     byte[] index(int pack) throws IOException;
 
-    /** The last bytes of a pack's index, or all of a shorter one. Opening asks this of every pack. */
+    /** The last bytes of a pack's index, or all of a shorter one. Called for every pack at startup. */
     default byte[] indexEnd(int pack, int bytes) throws IOException {
         byte[] index = index(pack);
         return Arrays.copyOfRange(index, Math.max(0, index.length - bytes), index.length);
     }
 
     /**
-     * Fills {@code target} with a pack's bytes from {@code offset} on. The home may keep the pack open for
+     * Fills {@code target} with a pack's bytes from {@code offset} on. The backend may keep the pack open for
      * the next read.
      *
-     * @throws IOException one that {@link #isLost} when the pack is absent or ends too early
+     * @throws IOException satisfying {@link #isLost} if the pack is absent or ends too early
      */
     void read(int pack, long offset, byte[] target) throws IOException;
 
-    /** The same of a frame, and of the record header before it. */
+    /** Reads a frame and the record header before it. */
     default void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
         read(at.pack(), at.offset() - record.length, record);
         read(at.pack(), at.offset(), frame);
     }
 
-    /** Whether the read of a frame may ask a bucket. */
+    /** Whether reading the frame may need a bucket request. */
     default boolean isFar(ChunkIndex.Located at) {
         return false;
     }
 
-    /** Lets go of what {@link #read} keeps open, so that later reads see the packs that are there now. */
+    /** Drops the handles and caches of {@link #read}, so that later reads see the current packs. */
     void refresh() throws IOException;
 
-    /** Opens a pack for one thread to look through; the home keeps nothing open after the reader's close. */
+    /** Opens a pack for scanning by one thread. Nothing stays open after the reader is closed. */
     Reader open(int pack) throws IOException;
 
     /** The numbers of all packs, sealed or not. */
@@ -92,25 +92,25 @@ interface PackBackend extends Closeable {
     void drop(int pack) throws IOException;
 
     /**
-     * Drops all of a sealed pack but these stretches, which keep their offsets; the rest reads as zeros.
+     * Drops all of a sealed pack but these ranges, which keep their offsets; the rest reads as zeros.
      * The pack keeps its length and its time. A failure leaves the old pack or the new one.
      */
     void keepOnly(int pack, List<ByteRange> stretches) throws IOException;
 
-    /** Where a person finds this home; for messages. */
+    /** Returns the backend's location, for messages. */
     String name();
 
-    /** Where a person finds a pack; for messages. */
+    /** Returns a pack's location, for messages. */
     String packName(int pack);
 
-    /** Where a person finds a pack's index; for messages. */
+    /** Returns the location of a pack's index, for messages. */
     String indexName(int pack);
 
-    /** Lets go of what {@link #read} keeps open. Appenders and readers are closed by whoever opened them. */
+    /** Closes the handles of {@link #read}. Callers close their own appenders and readers. */
     @Override
     void close() throws IOException;
 
-    /** A pack that grows at its end. One thread may sync while another writes or cuts. */
+    /** Appends to a pack. One thread may sync while another writes or truncates. */
     interface Appender extends Closeable {
         /** Appends all the bytes, or throws; then the end of the pack is unknown. */
         void write(byte[] bytes, int offset, int length) throws IOException;
@@ -118,16 +118,15 @@ interface PackBackend extends Closeable {
         /** Makes all that was written durable, the length included. */
         void sync() throws IOException;
 
-        /** Throws when the pack that is written to was removed from its home, or replaced there. */
+        /** Throws if the pack was deleted or replaced since it was opened. */
         void requireInPlace() throws IOException;
 
-        /** Cuts the pack; the next write goes to the new end. */
+        /** The next write goes to the new end. */
         void truncate(long length) throws IOException;
     }
 
-    /** A pack that one thread looks through. */
+    /** Reads one pack. Not thread-safe. */
     interface Reader extends Closeable {
-        /** The length of the pack. */
         long bytes() throws IOException;
 
         /**
@@ -138,10 +137,10 @@ interface PackBackend extends Closeable {
         void read(long offset, byte[] target, int length) throws IOException;
     }
 
-    /** Bytes of a pack, from {@code from} up to, and without, {@code to}. */
+    /** The range {@code [from, to)} of a pack. */
     record ByteRange(long from, long to) {}
 
-    /** The home could not begin what it was asked, and has changed nothing: the caller may try again. */
+    /** The operation could not start and changed nothing, so it may be retried. */
     final class NotOpened extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -158,7 +157,7 @@ interface PackBackend extends Closeable {
                 || message.contains("File too large");
     }
 
-    /** Whether the home has lost what was asked for, and may well give what is next to it. */
+    /** Whether the error means that the requested bytes are lost, while other data may still be readable. */
     static boolean isLost(IOException e) {
         return e instanceof EOFException
                 || e instanceof NoSuchFileException

@@ -50,7 +50,7 @@ final class PackFormat {
     /** Frames after which a pack is sealed however small it is: its index is in memory while it is written. */
     static final int MAX_FRAMES = 1 << 16;
 
-    /** In the place of a stamp that is unknown, or was not written: older programs wrote none. */
+    /** Means that the stamp is unknown or absent; older releases wrote none. */
     static final int NO_STAMP = 0;
 
     static final int RECORD_MAGIC = 0x48465243;
@@ -68,12 +68,11 @@ final class PackFormat {
         return name(sequence, ".idx");
     }
 
-    /** Of a file that belongs to a pack. */
     static String name(long sequence, String suffix) {
         return String.format(Locale.ROOT, "%010d%s", sequence, suffix);
     }
 
-    /** The packs that have such a file in a folder; none where that is absent. */
+    /** Returns the numbers of the packs that have a file with this suffix; empty if the folder is absent. */
     static SortedSet<Integer> sequences(Path folder, String suffix) throws IOException {
         SortedSet<Integer> numbers = new TreeSet<>();
         if (Files.isDirectory(folder)) {
@@ -98,7 +97,6 @@ final class PackFormat {
         return Optional.of(Long.parseLong(name.substring(0, NAME_DIGITS)));
     }
 
-    /** A stamp that nobody can foresee. */
     static int newStamp() {
         return new SecureRandom().ints().filter(n -> n != NO_STAMP).findFirst().orElseThrow();
     }
@@ -114,7 +112,6 @@ final class PackFormat {
         return header;
     }
 
-    /** What a pack's header says. */
     record Header(UUID incarnation, long sequence, int stamp) {}
 
     /**
@@ -148,7 +145,7 @@ final class PackFormat {
         out.putInt(crc(target, 0, RECORD_BYTES - 4));
     }
 
-    /** Bytes of the frame after the record header at {@code offset}; -1 when that is damaged. */
+    /** Returns the frame length from the record header at {@code offset}, or -1 if the header is damaged. */
     static int frameBytes(byte[] bytes, int offset) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         int frameBytes = in.getInt(offset + 4);
@@ -161,12 +158,12 @@ final class PackFormat {
                 : -1;
     }
 
-    /** The stamp in the whole record header at {@code offset}. */
+    /** Reads the stamp of the intact record header at {@code offset}. */
     static int stamp(byte[] bytes, int offset) {
         return ByteBuffer.wrap(bytes).getInt(offset + 40);
     }
 
-    /** The id in a whole record header. */
+    /** Reads the frame id of an intact record header. */
     static ChunkId id(byte[] record) {
         return ChunkId.of(record, 8, ChunkId.BYTES);
     }

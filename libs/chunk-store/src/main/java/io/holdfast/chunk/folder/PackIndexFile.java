@@ -51,7 +51,7 @@ final class PackIndexFile {
     /** One frame of a pack; {@code offset} is that of the frame, not of its record header. */
     record Entry(ChunkId id, FrameKind kind, int offset, int frameBytes, boolean damaged) {}
 
-    /** What an index says. */
+    /** A parsed index. */
     record Content(UUID incarnation, long sequence, long packBytes, List<Entry> entries) {}
 
     static byte[] write(UUID incarnation, long sequence, long packBytes, List<Entry> entries) {
@@ -122,7 +122,7 @@ final class PackIndexFile {
         return Optional.of(new Content(incarnation, sequence, packBytes, List.of(entries)));
     }
 
-    /** What tells an index from every other one: the last 8 bytes of its SHA-256. Needs only its end. */
+    /** Identifies an index by the last 8 bytes of its SHA-256 trailer. Needs only the end of the index. */
     static long digest(byte[] index) {
         return index.length < Long.BYTES
                 ? 0
@@ -138,7 +138,7 @@ final class PackIndexFile {
         return Optional.empty();
     }
 
-    /** The pack's header and its frames of some kinds, with their record headers; empty when the index is damaged. */
+    /** Returns the ranges of the pack header and of the records of the given kinds; empty if the index is damaged. */
     static Optional<ByteRanges> stretches(byte[] index, String name, Predicate<FrameKind> kinds)
             throws IOException {
         return parse(index, name)

@@ -13,17 +13,18 @@ import java.util.Arrays;
  * {@code packs/0000000001.map}; with the pack's index behind it, it is the pack's map object. Only {@link
  * PackLocationMapStore#update} changes one, and only a copy that nobody else sees yet.
  *
- * <p>Layout, version 1; numbers are big-endian, a text is a u16 and its bytes, stretches are a u32 count and two u32
+ * <p>Layout, version 1; numbers are big-endian, a text is a u16 and its bytes, ranges are a u32 count and two u32
  * for each:
  *
  * <pre>
- * "HFPM"  u32 version  u32 pack  u32 length  u64 written, microseconds  u64 revision  u64 until  u64 locked
- * u8 told  u8 cached  u8 punched  texts: key and version of the data, key and version of the map object
- * stretches: stored, kept, here  u32 n, n bytes index  SHA-256 of all before
+ * "HFPM"  u32 version  u32 pack  u32 length  u64 written, microseconds  u64 revision
+ * u64 lock needed until  u64 locked until  u8 map uploaded  u8 cached  u8 punched
+ * texts: key and version of the data, key and version of the map object
+ * ranges: stored, live, local  u32 n, n bytes index  SHA-256 of all before
  * </pre>
  */
 final class PackLocationMap {
-    /** More than the map and the index of a pack of {@link PackFormat#MAX_FRAMES} take. */
+    /** Exceeds the size of the map and index of a pack with {@link PackFormat#MAX_FRAMES} frames. */
     static final int MAX_BYTES = Bucket.PART_BYTES;
 
     private static final int MAGIC = 0x4846504d;
@@ -33,7 +34,7 @@ final class PackLocationMap {
     record ObjectVersion(String key, String version) {
         static final ObjectVersion NONE = new ObjectVersion("", Bucket.NEWEST);
 
-        /** Ids are compared only where both sides have one. */
+        /** Version ids are compared only if both sides have one. */
         boolean is(Bucket.Item item) {
             return key.equals(item.key())
                     && (version.equals(Bucket.NEWEST)
@@ -49,7 +50,7 @@ final class PackLocationMap {
         }
     }
 
-    /** A map, and the index that travels with it in the bucket; on the disk that is empty. */
+    /** A map with the pack index that accompanies it in the bucket. In the local file the index is empty. */
     static final class Parsed {
         final PackLocationMap map;
         final byte[] index;
@@ -64,31 +65,30 @@ final class PackLocationMap {
     long length;
     long writtenMicros;
 
-    /** Counts the changes that the bucket must be told of. */
+    /** Incremented by each change that must be uploaded. */
     long revision;
 
     /** The object with the pack's bytes. While there is none, the pack's file has them all. */
     ObjectVersion data = ObjectVersion.NONE;
 
-    /** The newest map object. */
     ObjectVersion map = ObjectVersion.NONE;
 
-    /** Whether that object has this revision. */
+    /** Whether {@link #mapObject} has the current revision. */
     boolean told;
 
-    /** What {@link #data} holds, one stretch behind the other. */
+    /** The ranges that {@link #dataObject} holds, concatenated. */
     ByteRanges stored = ByteRanges.NONE;
 
-    /** What of that no sweep has dropped; the rest reads as zeros. */
+    /** The stored ranges that no sweep has dropped; the rest reads as zeros. */
     ByteRanges kept = ByteRanges.NONE;
 
-    /** What of that the pack's file has, too. */
+    /** The live ranges that the local file also has. */
     ByteRanges here = ByteRanges.NONE;
 
     /** Whether the file still has the chunks, and not the manifests alone. */
     boolean cached;
 
-    /** Whether the file has holes wherever {@link #here} allows. */
+    /** Whether the local file has holes everywhere outside {@link #localRanges}. */
     boolean punched = true;
 
     /** Until when a locked piece needs the pack, in seconds since 1970. */
@@ -105,7 +105,7 @@ final class PackLocationMap {
         return !data.equals(ObjectVersion.NONE);
     }
 
-    /** The pack's file has all its bytes, and the bucket is to get them anew. */
+    /** Marks the pack as local only, so that it is uploaded again. The local file must be complete. */
     void leaveBucket() {
         data = ObjectVersion.NONE;
         stored = ByteRanges.NONE;

@@ -19,17 +19,17 @@ final class PackLocationMapStore {
     static final String SUFFIX = ".map";
     private static final int MAX_REMEMBERED = 128;
 
-    /** Of their files; they take twice that in memory. A client can make a map 800 kB long. */
+    /** Counts file sizes; a parsed map takes twice that. A client can make one map 800 kB long. */
     private static final long MAX_REMEMBERED_BYTES = 8 << 20;
 
     private static final byte[] NO_INDEX = {};
 
-    /** Changes a map, or what must change together with it. */
+    /** Mutates a map, and any state that must change with it. */
     interface Change {
         void apply(PackLocationMap map) throws IOException;
     }
 
-    /** Works while no map changes. */
+    /** A supplier that may throw {@link IOException}. */
     interface Work<T> {
         T run() throws IOException;
     }
@@ -43,7 +43,7 @@ final class PackLocationMapStore {
     private final ReentrantLock changing = new ReentrantLock();
     private boolean closed;
 
-    /** @param changed is told each map as it was and as it is, in the order of the changes */
+    /** @param changeListener receives the old and the new map of each change, in order */
     PackLocationMapStore(
             Path packs, DiskIo disk, BiConsumer<PackLocationMap, PackLocationMap> changed) {
         this.packs = packs;
@@ -55,7 +55,7 @@ final class PackLocationMapStore {
         return packs.resolve(String.format(Locale.ROOT, "%010d%s", pack, SUFFIX));
     }
 
-    /** The map of a pack, not to be changed; an empty one where it has none. */
+    /** Returns a pack's map, or an empty one if it has none. The caller must not modify it. */
     synchronized PackLocationMap of(int pack) throws IOException {
         long fileMillis = file(pack).toFile().lastModified();
         Remembered known = remembered.get(pack);
@@ -112,7 +112,7 @@ final class PackLocationMapStore {
         remembered.remove(pack);
     }
 
-    /** Does some work on the store's files while no other thread changes a map. Refused after {@link #close}. */
+    /** Runs {@code work} while no other thread changes a map. Fails after {@link #close}. */
     <T> T still(Work<T> work) throws IOException {
         changing.lock();
         try {
@@ -125,7 +125,7 @@ final class PackLocationMapStore {
         }
     }
 
-    /** After this nothing is written any more, by whichever thread. */
+    /** No thread can write after this returns. */
     void close() {
         changing.lock();
         try {

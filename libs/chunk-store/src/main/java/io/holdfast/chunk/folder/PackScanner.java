@@ -12,11 +12,10 @@ import java.util.List;
 /**
  * Reads a pack without its index, frame by frame, and decides where it ends. Changes nothing.
  *
- * <p>Bytes that are no whole record may be a torn tail (a crash before the fsync: never acknowledged)
- * or damage (a flipped bit in something acknowledged). The two look the same, so the rule is: what
- * stands <em>before</em> a whole record is damage, kept and named; what stands after the last whole
- * record is a torn tail, to be cut off. Cutting can lose only bytes that are of no use any more, and
- * one flipped bit never costs the frames behind it.
+ * <p>Bytes that do not form an intact record may be a torn tail (a crash before the fsync: never acknowledged)
+ * or damage (a flipped bit in something acknowledged). The two look the same, so the rule is: anything <em>before</em> an
+ * intact record is damage, kept and reported; anything after the last intact record is a torn tail, to be cut off. Cutting
+ * can lose only bytes that are of no use any more, and one flipped bit never costs the frames behind it.
  *
  * <p>A frame's body is untrusted client data, and may look like records. So a frame whose record header is whole is never looked
  * into, and after damage only a header with the store's stamp counts. Where no stamp is known, whole frames are still salvaged, but
@@ -32,21 +31,19 @@ final class PackScanner {
     private final List<Hole> holes = new ArrayList<>();
     private byte[] frame = new byte[1 << 20];
 
-    /** Of the last record that is surely the store's own; before the first, of the pack. */
+    /** The stamp of the last record known to be the store's own; initially that of the pack. */
     private int stamp;
 
-    /** Whether a search without a stamp has led here, perhaps into the body of a frame. */
+    /** Whether the position was found by searching without a stamp, and may thus be inside a frame's body. */
     private boolean guessing;
 
-    /** Bytes before a whole record that are none. */
+    /** A damaged range that precedes an intact record. */
     record Hole(long from, long to) {}
 
     /**
-     * What a pack holds.
-     *
-     * @param entries its records in order; a damaged one is listed where its header can be read
-     * @param holes damaged stretches before the end
-     * @param end just after the last whole record; what follows is a torn tail
+     * @param entries the records in order, including damaged ones with a readable header
+     * @param holes the damaged ranges before {@code end}
+     * @param end the end of the last intact record; anything after it is a torn tail
      */
     record Scan(List<PackIndexFile.Entry> entries, List<Hole> holes, long end, long fileBytes) {}
 
@@ -88,7 +85,7 @@ final class PackScanner {
                 at += PackFormat.RECORD_BYTES + frameBytes;
                 end = at;
             } else if (frameBytes >= 0 && !guessing) {
-                // The record header is whole, so it says where the next one is, if any.
+                // The record header is intact, so its length locates the next record.
                 if (entry != null) {
                     doubtful.add(entry);
                 }
@@ -109,7 +106,7 @@ final class PackScanner {
         return at + PackFormat.RECORD_BYTES + frameBytes <= fileBytes;
     }
 
-    /** Bytes of the frame of the record at {@code at}; -1 when there is no whole record header. */
+    /** Returns the frame length, or -1 if there is no intact record header at this offset. */
     private int recordAt(long at) throws IOException {
         if (at + PackFormat.RECORD_BYTES > fileBytes) {
             return -1;
@@ -118,7 +115,7 @@ final class PackScanner {
         return PackFormat.frameBytes(frame, 0);
     }
 
-    /** The record's frame, marked damaged when its bytes are; null when not even its kind is known. */
+    /** Reads and verifies a record's frame; null if not even its kind can be read. */
     private PackIndexFile.@org.jspecify.annotations.Nullable Entry entryAt(long at, int frameBytes)
             throws IOException {
         if (!complete(at, frameBytes)) {
@@ -145,7 +142,7 @@ final class PackScanner {
         return new PackIndexFile.Entry(id, kind, offset, frameBytes, damaged);
     }
 
-    /** The next offset from {@code from} on where a record header stands; the file's end if none. */
+    /** Returns the offset of the next record header at or after {@code from}, or the file length if there is none. */
     private long nextRecord(long from) throws IOException {
         byte[] window = new byte[SEARCH_BYTES];
         for (long at = from; at + PackFormat.RECORD_BYTES <= fileBytes; ) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * tail pack under it; the file's page cache is the buffer. {@link #sync} lets one of all waiting
  * callers fsync for them, then publishes the frames: readers, sessions, the shipper and
  * acknowledgements see only what is published. An id that is being written by another session is not
- * written again: the second append answers false, and its sync covers the first one's frame. A pack
+ * written again: the second append returns false, and its sync covers the first one's frame. A pack
  * that would outgrow its limit is rolled: the next sync fsyncs it before the new pack, so that frames
  * become durable in the order of the log, and then writes its index. Where nobody syncs, an append does,
  * before the rows of such packs fill the heap.
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * StoreException.Full} thrown; frames appended before stay, and the store works on when there is space.
  *
  * <p><b>Other errors.</b> After a failed fsync the kernel may have dropped the pages and call them
- * clean, so the file cannot be believed any more. The store then cuts the tail back to what was durable
+ * clean, so the file can no longer be trusted. The store then cuts the tail back to what was durable
  * (best effort) and refuses every append, sync and commit with {@link StoreException.Failed} until it
  * is opened again; reads go on. It does not go on with a new pack by itself: frames of other sessions,
  * appended and not yet synced, are gone, and their next sync must not succeed.
@@ -65,10 +65,10 @@ final class PackWriter {
         }
     }
 
-    /** Of frames in rolled packs that are not durable. */
+    /** Counts only frames in rolled packs. */
     private static final int MOST_UNSYNCED = 2 * PackFormat.MAX_FRAMES;
 
-    /** Where a frame stands, and whether it was appended just now. */
+    /** The number of a frame, and whether this call wrote it. */
     record Appended(int number, boolean isNew) {}
 
     private final Path folder;
@@ -113,7 +113,7 @@ final class PackWriter {
         this.storeLock = storeLock;
     }
 
-    /** Takes over the packs that opening has found, and publishes their frames. Called once, before all else. */
+    /** Takes over the scanned packs and publishes their frames. Call once, before any other method. */
     void recover(StoreStartupScan found) throws IOException {
         lastSequence = found.lastSequence();
         int inherited = found.stamp(lastSequence);
@@ -127,9 +127,9 @@ final class PackWriter {
     }
 
     /**
-     * Makes a pack that was found durable, and gives it an index file.
+     * Syncs a pack found at startup, then indexes it or keeps it as the tail.
      *
-     * @param stamped whether the last pack has this writer's stamp; only then it is written on
+     * @param stamped whether the last pack has this writer's stamp, which appending to it requires
      */
     private void adopt(StoreStartupScan.Pack pack, boolean last, boolean stamped)
             throws IOException {
@@ -218,7 +218,7 @@ final class PackWriter {
                         && pack.end + PackFormat.RECORD_BYTES + frameBytes <= packBytes;
     }
 
-    /** The pack for a frame of so many bytes: the tail, or a new one. */
+    /** Returns the tail pack, starting a new one if the frame does not fit. */
     private OpenPack tailFor(int frameBytes) throws IOException {
         OpenPack current = tail;
         if (current != null && hasRoom(current, frameBytes)) {
@@ -270,7 +270,7 @@ final class PackWriter {
         }
     }
 
-    /** Nothing has changed by it, so the next one may try again: too many files were open, for example. */
+    /** For a failure that changed nothing, such as too many open files. */
     private static StoreException notNow(String what, IOException e) {
         return new StoreException.Full(
                 "Could not "
@@ -281,7 +281,7 @@ final class PackWriter {
                 e);
     }
 
-    /** Full leaves the store at work; anything else stops it. */
+    /** A full disk leaves the store usable; any other error fails it. */
     private StoreException refused(String what, IOException e) {
         if (PackBackend.isFull(e)) {
             return new StoreException.Full(
@@ -305,7 +305,7 @@ final class PackWriter {
         }
     }
 
-    /** Called and left with the lock held; others get it meanwhile. */
+    /** Requires the lock, and releases it while waiting. */
     private LogPosition syncPacks() throws IOException {
         int target = index.size();
         while (true) {
@@ -320,7 +320,7 @@ final class PackWriter {
         }
     }
 
-    /** Syncs for all who wait. Called and left with the lock held; releases it for the fsyncs. */
+    /** Syncs for all waiting threads. Requires the lock, and releases it during the fsyncs. */
     private LogPosition lead() throws IOException {
         syncing = true;
         int target = index.size();
@@ -383,7 +383,7 @@ final class PackWriter {
         return durableEnd;
     }
 
-    /** Writes a sealed pack's index. Without it nothing is lost: it is tried again, or rebuilt. */
+    /** A failure loses nothing: the write is retried, or the index is rebuilt at startup. */
     private boolean tryIndex(OpenPack pack) {
         try {
             writeIndex(pack);
@@ -468,7 +468,7 @@ final class PackWriter {
         }
     }
 
-    /** Stops all writing, and cuts off what the failed file may pretend to hold. Lock held. */
+    /** Stops all writing and truncates the unsynced bytes, which can no longer be trusted. Requires the lock. */
     private StoreException.Failed fail(String what, IOException e) {
         if (failure == null) {
             failure = e;
@@ -490,7 +490,7 @@ final class PackWriter {
                 e);
     }
 
-    /** Who cannot say what it holds takes no more. Lock held. */
+    /** Stops writing if the index has failed. Requires the lock. */
     private void noteIndexFailure() {
         if (failure == null) {
             failure = index.failure().orElse(null);
@@ -503,7 +503,7 @@ final class PackWriter {
                 pack.file.truncate(pack.durableEnd);
             }
         } catch (IOException e) {
-            // The disk takes nothing any more; opening again checks every frame of this pack.
+            // The disk is failing; the next open verifies every frame of this pack.
         }
     }
 
@@ -532,7 +532,6 @@ final class PackWriter {
         return durableEnd;
     }
 
-    /** What the log holds at one moment, beside the given free and total bytes of its disk. */
     Usage usage(long free, long disk) {
         lock.lock();
         try {
@@ -548,7 +547,7 @@ final class PackWriter {
         }
     }
 
-    /** Syncs unless writing has failed; then closes the home, and gives up the store's lock. */
+    /** Syncs unless writing has failed, then closes the backend and releases the store's lock. */
     void close() throws IOException {
         lock.lock();
         try {
@@ -597,7 +596,7 @@ final class PackWriter {
             try {
                 file.close();
             } catch (IOException e) {
-                // What it held is synced, or already told to be lost.
+                // Its data is either synced or already reported as lost.
             }
         }
     }

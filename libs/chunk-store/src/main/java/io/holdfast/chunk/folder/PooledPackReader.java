@@ -79,7 +79,7 @@ final class PooledPackReader implements Closeable {
         return channel;
     }
 
-    /** Opens a pack anew at the next read: its file was replaced. */
+    /** Closes a pack's channel, so that the next read opens the replaced file. */
     synchronized void reopen(int pack) throws IOException {
         FileChannel channel = open.remove(pack);
         if (channel != null) {
@@ -99,7 +99,7 @@ final class PooledPackReader implements Closeable {
         reopenAll();
     }
 
-    /** Opens every pack anew at its next read. */
+    /** Closes all channels; each is reopened by its next read. */
     synchronized void reopenAll() throws IOException {
         for (FileChannel channel : open.values()) {
             channel.close();

@@ -1,14 +1,12 @@
 package io.holdfast.chunk.folder;
 
 /**
- * A problem that was found and handled while a store was opened. Findings are reported to the operator, and damage is repaired from
- * the other site.
+ * A problem that was found and handled while a store was opened. Findings are reported to the operator, and damage is repaired
+ * from the other site.
  *
- * @param kind what it is
- * @param message names the file, the offset, what was done
+ * @param message names the file, the offset and the action taken
  */
 public record StartupScanFinding(Kind kind, String message) {
-    /** What was found. */
     public enum Kind {
         /** Bytes after the last whole frame were cut off: a crash before an fsync. Harmless. */
         TORN_TAIL,
@@ -18,7 +16,7 @@ public record StartupScanFinding(Kind kind, String message) {
         DAMAGE,
         /** A pack is gone: its chunks count as missing. */
         PACK_LOST,
-        /** The file STORE was gone; the packs told the incarnation. */
+        /** The file STORE was missing; its incarnation was recovered from the packs. */
         STORE_FILE_REBUILT
     }
 

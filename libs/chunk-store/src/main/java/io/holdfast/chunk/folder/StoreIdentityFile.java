@@ -10,7 +10,7 @@ import java.util.UUID;
 
 /**
  * The file {@code STORE} of a store's folder: two lines of text, {@code holdfastStore 1} and {@code
- * incarnation UUID}. It makes the folder a store; the incarnation stands in every pack too.
+ * incarnation UUID}. It makes the folder a store; the incarnation is also stored in every pack.
  */
 final class StoreIdentityFile {
     static final String NAME = "STORE";

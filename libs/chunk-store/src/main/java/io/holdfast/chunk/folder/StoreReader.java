@@ -25,10 +25,10 @@ import java.util.function.IntConsumer;
  * Only {@link #read} is thread-safe.
  */
 public final class StoreReader implements Closeable {
-    /** A pack more than this fills the room of a table in the heap, and does not double it. */
+    /** One pack short of a power of two, so that the last pack does not double a heap table's capacity. */
     private static final int TABLE_FRAMES = (1 << 20) - PackFormat.MAX_FRAMES;
 
-    /** So many are read in the order of the log, and not in that of a manifest: in a bucket, each jump is a request. */
+    /** The chunks of a batch are read in log order instead of manifest order, because in a bucket each seek is a request. */
     private static final int CHUNKS_A_PASS = 500_000;
 
     private final Path folder;
@@ -38,9 +38,9 @@ public final class StoreReader implements Closeable {
     private final List<StartupScanFinding> findings;
 
     /**
-     * Reads the indexes of the packs that no run has, and the packs that have none.
+     * Loads the index from the runs, the pack indexes and, failing those, the packs.
      *
-     * @throws IOException when the folder is no store
+     * @throws IOException if the folder is not a store
      */
     public StoreReader(Path folder) throws IOException {
         this.folder = folder;
@@ -65,7 +65,7 @@ public final class StoreReader implements Closeable {
         this.findings = found.findings();
     }
 
-    /** Packs that are gone or damaged, in words: which pieces they held, nobody can tell. */
+    /** Describes the missing and damaged packs. Which pieces they held is unknown. */
     public List<String> damage() {
         return findings.stream()
                 .filter(f ->
@@ -81,7 +81,7 @@ public final class StoreReader implements Closeable {
     }
 
     /**
-     * A frame by its id, which is checked.
+     * Reads a frame and verifies it against its id.
      *
      * @throws StoreException.Missing when it is not here
      * @throws StoreException.Corrupt when its bytes have another id
@@ -101,10 +101,9 @@ public final class StoreReader implements Closeable {
     }
 
     /**
-     * Whether all below the root of a piece is here. Reads the nodes of its manifest that no piece before had,
-     * and none of its data.
+     * Whether all frames below a root are stored. Reads only nodes not verified before, and no data.
      *
-     * @param beforeNode may throw, to end the proof
+     * @param beforeNode may throw to cancel the check
      */
     public boolean isWhole(ChunkId root, Runnable beforeNode) throws IOException {
         try {
@@ -115,11 +114,11 @@ public final class StoreReader implements Closeable {
     }
 
     /**
-     * Opens every frame below the root of a piece, each once: a small manifest may repeat a folder or a chunk almost
-     * without end. Keeps one node in memory, and a reference to each that waits.
+     * Decrypts every frame below a root. Each is read only once, since a small manifest may repeat a folder or chunk almost
+     * endlessly. Holds one node in memory, plus a reference per queued frame.
      *
-     * @param opened told the plain bytes of each chunk of a file
-     * @throws IOException at the first frame that is missing, damaged or malformed
+     * @param onChunk receives the plaintext length of each file chunk
+     * @throws IOException at the first missing, damaged or malformed frame
      */
     public void openAll(Reference root, IntConsumer opened) throws IOException {
         try (FrameDecoder decoder = new FrameDecoder()) {

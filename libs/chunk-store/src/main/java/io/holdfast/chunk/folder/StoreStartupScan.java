@@ -26,7 +26,7 @@ import java.util.stream.Gatherers;
  * since the index entries of all packs may not fit in memory.
  */
 final class StoreStartupScan {
-    /** So much of the end of an index is read to compare it with a run: less would be no faster. */
+    /** How much of an index's end is read to compare it with a run. Reading less would be no faster. */
     private static final int INDEX_END_BYTES = 4096;
 
     private static final int PACKS_IN_TURN = 64;
@@ -43,13 +43,12 @@ final class StoreStartupScan {
     private Optional<UUID> incarnation;
 
     /**
-     * One pack as found.
+     * A scanned pack.
      *
-     * @param end just after the last whole frame; where {@code fileBytes} is more, a torn tail
-     *     follows
-     * @param listing what its index says, if that was whole
-     * @param inRun a run has its frames, so they were not read: {@code entries} is empty
-     * @param appendable nothing in it is damaged
+     * @param end the end of the last intact frame; any further bytes are a torn tail
+     * @param listing present if its index is intact
+     * @param inRun whether a run covers the pack, in which case {@code entries} is empty
+     * @param appendable whether it is unsealed and undamaged
      */
     record Pack(
             int sequence,
@@ -60,7 +59,7 @@ final class StoreStartupScan {
             boolean inRun,
             boolean appendable) {}
 
-    /** Is given the packs, oldest first. */
+    /** Receives the packs, oldest first. */
     interface PackConsumer {
         void take(Pack pack) throws IOException;
     }
@@ -75,9 +74,9 @@ final class StoreStartupScan {
     }
 
     /**
-     * Looks at the names and headers of all packs.
+     * Reads the names and headers of all packs.
      *
-     * @throws StoreException.Corrupt when a pack is another store's, or nothing says whose they are
+     * @throws StoreException.Corrupt if a pack belongs to another store, or the store's id cannot be determined
      */
     static StoreStartupScan look(Path folder, PackBackend home) throws IOException {
         StoreStartupScan found = new StoreStartupScan(folder, home);
@@ -104,7 +103,7 @@ final class StoreStartupScan {
         return found;
     }
 
-    /** Which store it is; empty when there are no packs either. */
+    /** Returns the store's id; empty for a new store. */
     Optional<UUID> incarnation() {
         return incarnation;
     }
@@ -126,12 +125,12 @@ final class StoreStartupScan {
         return known == null ? PackFormat.NO_STAMP : known.getValue();
     }
 
-    /** What {@link #load} has found to be told. */
+    /** Returns the problems that {@link #load} found. */
     List<StartupScanFinding> findings() {
         return List.copyOf(findings);
     }
 
-    /** Whether these are all packs from the first to the last of them, each with that very index and length. */
+    /** Whether the listings cover a contiguous range of the store's packs, each with its current index and length. */
     boolean are(List<Listing> listed) throws IOException {
         List<Integer> numbers = listed.stream().map(Listing::pack).toList();
         int first = numbers.getFirst();
@@ -156,7 +155,7 @@ final class StoreStartupScan {
         T at(P pack) throws IOException;
     }
 
-    /** The answers in order. Many packs are looked at side by side: each look waits for the disk. */
+    /** Reads many packs concurrently, since each read waits for the disk. The results are in input order. */
     private static <P, T> List<T> ofEach(List<P> packs, PackRead<P, T> look) throws IOException {
         Function<List<P>, List<T>> ofSome =
                 some -> {
@@ -183,7 +182,11 @@ final class StoreStartupScan {
         }
     }
 
-    /** The frames of a pack, read from its index again. @throws IOException when that is not the listed one */
+    /**
+     * Rereads a pack's index.
+     *
+     * @throws IOException if it is damaged or does not match the listing
+     */
     static List<PackIndexFile.Entry> entries(PackBackend home, Listing listed) throws IOException {
         byte[] bytes = home.index(listed.pack());
         String name = home.indexName(listed.pack());
@@ -197,7 +200,7 @@ final class StoreStartupScan {
     /**
      * Reads every pack's index, or the pack where that is missing.
      *
-     * @param inRuns packs that {@link #are} as listed, and are not read
+     * @param inRuns packs covered by valid runs, which are not read
      */
     void load(List<Listing> inRuns, PackConsumer taker) throws IOException {
         Map<Integer, Listing> listed = new HashMap<>();
@@ -251,7 +254,7 @@ final class StoreStartupScan {
         }
         PackScanner.Scan scan = PackScanner.scan(home, sequence, stamp(sequence));
         if (scan.entries().isEmpty() && scan.holes().isEmpty() && !headerWhole && last) {
-            // A crash while it was made: it never held a durable frame. The store makes it again.
+            // A crash during creation: the pack never held a durable frame and will be recreated.
             add(StartupScanFinding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
             return new Pack(sequence, List.of(), 0, fileBytes, Optional.empty(), false, true);
         }
@@ -326,7 +329,7 @@ final class StoreStartupScan {
                 .filter(content -> incarnation.equals(Optional.of(content.incarnation())));
     }
 
-    /** True when frames lie one behind the other within the pack. */
+    /** Whether the entries are ascending, do not overlap and fit in the pack. */
     private static boolean sound(PackIndexFile.Content index) {
         long end = PackFormat.HEADER_BYTES;
         for (PackIndexFile.Entry entry : index.entries()) {
@@ -346,7 +349,7 @@ final class StoreStartupScan {
         }
     }
 
-    /** Empty when it is not whole. */
+    /** Returns empty if the header is damaged or incomplete. */
     private Optional<PackFormat.Header> header(int sequence) throws IOException {
         byte[] bytes = new byte[PackFormat.HEADER_BYTES];
         try (PackBackend.Reader file = home.open(sequence)) {
@@ -358,7 +361,10 @@ final class StoreStartupScan {
         return PackFormat.parseHeader(bytes, home.packName(sequence));
     }
 
-    /** True when the header is whole. @throws StoreException.Corrupt when it is another store's */
+    /**
+     * @return whether the header is intact
+     * @throws StoreException.Corrupt if the pack belongs to another store
+     */
     private boolean checkHeader(int sequence, Optional<PackFormat.Header> header)
             throws IOException {
         if (header.isEmpty()) {

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 
 /** Estimates the requests that the {@link BucketUploader} would make after a sweep of some frames. No I/O. */
 final class SweepRequestEstimator {
-    /** The claim is read and written for each few packs, and three listings end a sweep. */
+    /** Covers renewing the claim every few packs, and the three listings after a sweep. */
     private static final int REQUESTS_AROUND = 12;
 
     private static final int LISTED_A_REQUEST = 1_000;
@@ -22,7 +22,6 @@ final class SweepRequestEstimator {
         this.packs = packs;
     }
 
-    /** The sweep deletes the frame of this number. */
     void add(int number) {
         if (packs instanceof BucketPackBackend) {
             ChunkIndex.Located at = frames.get(number);
@@ -30,7 +29,7 @@ final class SweepRequestEstimator {
         }
     }
 
-    /** The plan with its cost, where the store has a bucket. */
+    /** Returns the plan unchanged if the store has no bucket. */
     GcPlan of(GcPlan plan) throws IOException {
         return packs instanceof BucketPackBackend home ? plan.costing(in(home)) : plan;
     }
@@ -59,7 +58,7 @@ final class SweepRequestEstimator {
                 written += left + index.length;
                 freed += map.stored.bytes() - left;
                 if (!map.cached && left > PackFormat.HEADER_BYTES) {
-                    // At most: what is read ahead is not known to be dropped.
+                    // An upper bound: read-ahead may also fetch dropped ranges.
                     requests += Math.ceilDiv(map.stored.bytes(), BucketCache.SPAN_BYTES);
                     read += map.stored.bytes();
                 }

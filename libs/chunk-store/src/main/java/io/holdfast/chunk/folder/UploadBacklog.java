@@ -26,10 +26,9 @@ import java.util.stream.IntStream;
  * bytes. Thread-safe.
  */
 final class UploadBacklog {
-    /** Of a file system. */
     static final int BLOCK_BYTES = 4096;
 
-    /** Packs that are written to, and since when. */
+    /** The time at which each unsealed pack was opened. */
     private final Map<Integer, Instant> open = new HashMap<>();
 
     /** Sealed packs that are not in the bucket, and their bytes. */
@@ -46,7 +45,7 @@ final class UploadBacklog {
     private final Semaphore news = new Semaphore(0);
     private final InstantSource clock;
 
-    /** By pack, the blocks that its manifests take on the disk once its chunks have left; and their sum. */
+    /** Per pack, the disk blocks that its manifests take after its chunks were evicted. */
     private int[] staying = new int[0];
 
     private long stayingBlocks;
@@ -107,21 +106,21 @@ final class UploadBacklog {
         var _ = member ? packs.add(map.pack) : packs.remove(map.pack);
     }
 
-    /** A read of the bucket has failed: the uploader is to look whether it answers, or what it lacks. */
+    /** Makes the uploader check that the bucket is reachable and, if an object is lost, reconcile it. */
     synchronized void readFailed(boolean objectIsLost) {
         doubted = true;
         missed |= objectIsLost;
         news.release();
     }
 
-    /** Whether a read has failed since this was last asked. */
+    /** Whether a read has failed since the last call. */
     synchronized boolean takeDoubt() {
         boolean was = doubted;
         doubted = false;
         return was;
     }
 
-    /** Whether a read has missed its object since this was last asked. */
+    /** Whether a read has found its object missing since the last call. */
     synchronized boolean takeMiss() {
         boolean was = missed;
         missed = false;
@@ -137,7 +136,6 @@ final class UploadBacklog {
         return lost.get(pack);
     }
 
-    /** Waits until something has changed, or that time is over. */
     void await(Duration most) throws InterruptedException {
         var _ = news.tryAcquire(most.toNanos(), TimeUnit.NANOSECONDS);
         news.drainPermits();
@@ -155,7 +153,7 @@ final class UploadBacklog {
         return List.copyOf(open.keySet());
     }
 
-    /** The oldest sealed packs to send, so many at most; none passes an older one that is still open. */
+    /** Returns the oldest sealed packs to upload, stopping at the first pack that is still open. */
     synchronized List<Integer> unsent(int most) {
         int before = open.keySet().stream().min(Integer::compare).orElse(Integer.MAX_VALUE);
         return unsent.headMap(before).keySet().stream().limit(most).toList();
@@ -165,7 +163,7 @@ final class UploadBacklog {
         return unsent.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Packs whose map object is behind, later ones first, as a sweep has changed them. */
+    /** Returns the packs whose uploaded map is outdated, newest first, which is the order of a sweep. */
     synchronized List<Integer> untold() {
         return present(untold.descendingSet());
     }
@@ -186,7 +184,7 @@ final class UploadBacklog {
         return List.copyOf(unpunched);
     }
 
-    /** The oldest cached packs, without which the others take so many bytes at most. */
+    /** Returns the oldest cached packs that must be evicted for the rest to fit into {@code maxBytes}. */
     synchronized List<Integer> cachedBeyond(long bytes) {
         List<Integer> beyond = new ArrayList<>();
         long sum = 0;
@@ -199,7 +197,7 @@ final class UploadBacklog {
         return beyond.reversed();
     }
 
-    /** None while manifests take so many bytes at most. Else the packs with most of them, without which a fifth of that is free. */
+    /** If manifests exceed {@code maxBytes}, returns the packs with the most, enough to get down to 80% of it. */
     synchronized List<Integer> stayingBeyond(long bytes) {
         long most = bytes / BLOCK_BYTES;
         if (stayingBlocks <= most) {
@@ -216,7 +214,7 @@ final class UploadBacklog {
         return beyond;
     }
 
-    /** What sealed packs take of the disk. */
+    /** Returns the disk space that sealed packs take. */
     synchronized long hereBytes() {
         return stayingBlocks * BLOCK_BYTES
                 + unsentBytes()
@@ -227,7 +225,7 @@ final class UploadBacklog {
         return storedBytes;
     }
 
-    /** Until when the last lock of any pack lasts, in seconds since 1970. */
+    /** Returns the latest lock expiry of any pack, in epoch seconds. */
     synchronized long horizon() {
         return horizon;
     }

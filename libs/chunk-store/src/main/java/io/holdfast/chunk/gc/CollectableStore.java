@@ -13,50 +13,48 @@ import java.util.TreeMap;
 /** A chunk store that runs garbage collection on request; see GC.md. Thread-safe; one order at a time. */
 public interface CollectableStore extends ChunkStore {
     /**
-     * Marks, when the collector allows it. Every PIECE frame but {@code expired} is a
-     * root. Reads every reachable node; runs beside everything else.
+     * Runs a mark if the state machine allows it. Reads every reachable node, concurrently with other operations. Every PIECE
+     * frame is a root unless it is expired or orphaned.
      *
-     * @param expired ids of PIECE frames that the leader's lineage has expired for good
-     * @param ended jobs whose other whole pieces are no roots either
-     * @return what was decided, the last effect telling it
-     * @throws StoreException.Corrupt when a node cannot be read; nothing was marked
+     * @param expired the PIECE frames that the leader's lineage has permanently expired
+     * @param ended identifies orphaned pieces
+     * @return the effects, of which the last is the outcome
+     * @throws StoreException.Corrupt if a node cannot be read; nothing was marked
      * @throws IllegalStateException while another mark or sweep is in progress
      */
     List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
             throws IOException;
 
     /**
-     * Sweeps, when the collector allows it: removes the fossils that are ready, and gives their bytes
-     * back where much of a pack is garbage. After a failure what was removed stays removed, and the
-     * next sweep goes on.
+     * Sweeps, when the collector allows it: removes the fossils that are ready, and frees their space where much of a pack
+     * is garbage. After a failure what was removed stays removed, and the next sweep goes on.
      *
      * @throws IllegalStateException while another mark or sweep is in progress
      */
     List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException;
 
-    /** Frames known to be damaged, and not sent again since. Costs no more than there are damaged ones. */
+    /** Counts the damaged frames that are not repaired yet, in time proportional to the damage. */
     long damagedFrames();
 
-    /** Frames that were found damaged, also those that were put back since: it grows with each new one. */
+    /** Counts the frames found damaged, including repaired ones, so that new damage always increases it. */
     long damageFound();
 
     /**
-     * Looks whether the packs are still there, which reading through files that are open does not show.
-     * Frames of a pack that was removed or cut count as damaged from then on; one that was replaced is
-     * read anew. Where that befell a pack that is being written, the store has a {@link #failure}. Asks
-     * the file system once for each pack, and reads none.
+     * Checks that the pack files still exist, which reads through open handles cannot show. Frames of a deleted or truncated
+     * pack become damaged, and a replaced pack is reopened. If an unsealed pack is affected, the store has a {@link #failure}.
+     * Costs one stat call per pack.
      */
     void checkPacks() throws IOException;
 
-    /** What the collector knows now. Goes through all that waits for deletion. */
+    /** Takes time proportional to the frames that await deletion. */
     GcStatus collected();
 
-    /** How far the mark or sweep is that runs. Waits for nothing. */
+    /** Returns the progress of the running mark or sweep, without blocking. */
     GcProgress collecting();
 
     /**
-     * How far a mark or sweep is. A mark counts the frames it has reached, and ends early where there is garbage; a sweep counts the
-     * packs it has rewritten.
+     * The progress of a mark or sweep. A mark counts the frames it has reached, and ends early where there is garbage; a
+     * sweep counts the packs it has rewritten.
      *
      * @param total 0 while it is not known
      */
@@ -67,19 +65,18 @@ public interface CollectableStore extends ChunkStore {
      * or replaced meanwhile may be counted as it was before or after.
      *
      * @param order the order that a sweep would be given now
-     * @param fates of a PIECE frame, whether it stays, and why in a few words
+     * @param fates tells whether each piece is kept, and why
      */
     GcPlan explain(GcEvent.Order order, GcEvent.Standing standing, GcPlan.Fates fates)
             throws IOException;
 
     /**
-     * What a collector knows.
+     * A snapshot of the garbage collector.
      *
-     * @param state what it decides by
-     * @param fossils of each run that has some
+     * @param fossils by run
      * @param deletedFrames since the store was opened
-     * @param deletedBytes of them
-     * @param damagedFrames as {@link CollectableStore#damagedFrames}
+     * @param deletedBytes since the store was opened
+     * @param damagedFrames see {@link CollectableStore#damagedFrames}
      */
     record GcStatus(
             GcState state,
@@ -87,12 +84,10 @@ public interface CollectableStore extends ChunkStore {
             long deletedFrames,
             long deletedBytes,
             long damagedFrames) {
-        /** Copies the map. */
         public GcStatus {
             fossils = Collections.unmodifiableSortedMap(new TreeMap<>(fossils));
         }
     }
 
-    /** Frames and their bytes. */
     record Count(long frames, long bytes) {}
 }

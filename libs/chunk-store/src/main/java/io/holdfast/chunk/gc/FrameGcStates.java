@@ -19,17 +19,15 @@ public final class FrameGcStates {
     private final BitSet deleted = new BitSet();
     private final Map<UUID, FrameSet> pins = new HashMap<>();
 
-    /** What a frame is. */
     public enum Fate {
-        /** Held. */
+        /** Stored and not marked as garbage. */
         LIVE,
-        /** Held, and found unreferenced by a mark. */
+        /** Stored, but found unreferenced by a mark. */
         FOSSIL,
-        /** Not held any more, although its bytes may still be there. */
+        /** Removed from the store, although its bytes may still be on disk. */
         DELETED
     }
 
-    /** What this frame is. */
     public Fate fate(int frame) {
         if (deleted.get(frame)) {
             return Fate.DELETED;
@@ -88,7 +86,7 @@ public final class FrameGcStates {
     }
 
     /**
-     * Makes fossils of what a walk left.
+     * Turns the frames that a mark did not reach into fossils.
      *
      * @param run its number
      * @param adopts runs whose fossils become those of this one
@@ -133,7 +131,7 @@ public final class FrameGcStates {
         return gone;
     }
 
-    /** Runs that have no fossil (any more) among those given. */
+    /** Returns those of the given runs that have no fossils. */
     public Set<Long> empty(Set<Long> of) {
         Set<Long> empty = new java.util.TreeSet<>(of);
         empty.removeIf(run -> runs.containsKey(run) && !runs.get(run).isEmpty());
@@ -147,7 +145,6 @@ public final class FrameGcStates {
         return copy;
     }
 
-    /** All of this, as it is now. */
     public FrameGcStates copy() {
         FrameGcStates copy = new FrameGcStates();
         copy.runs.putAll(fossils());
@@ -162,7 +159,7 @@ public final class FrameGcStates {
         return (BitSet) deleted.clone();
     }
 
-    /** Begins with these deleted, and nothing else: a store is opened. */
+    /** Resets to the state of a newly opened store, with only these frames deleted. */
     public void open(BitSet gone) {
         runs.clear();
         pins.clear();

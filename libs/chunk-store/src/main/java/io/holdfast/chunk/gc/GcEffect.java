@@ -16,13 +16,11 @@ public sealed interface GcEffect {
     record Walk(long run) implements GcEffect {}
 
     /**
-     * Make fossils of the live frames before the end taken by the walk that it did not reach and that
-     * no session pins, and of the fossils of the runs that it adopts; forget all proofs.
+     * Turn the unreached, unpinned frames that predate the walk into fossils, and clear the completeness cache.
      *
-     * @param adopts runs of other epochs: what is left of them is marked for the first time anew
+     * @param adopts runs of other epochs, whose fossils join this run and again need a second mark
      */
     record Fossilise(long run, Set<Long> adopts) implements GcEffect {
-        /** Copies the set. */
         public Fossilise {
             adopts = Set.copyOf(adopts);
         }
@@ -33,23 +31,20 @@ public sealed interface GcEffect {
      * Then report {@code Emptied}.
      */
     record Delete(Set<Long> runs) implements GcEffect {
-        /** Copies the set. */
         public Delete {
             runs = Set.copyOf(runs);
         }
     }
 
-    /** Tell the leader why not. Nothing was done. */
+    /** Reject the leader's order. Nothing was done. */
     record Refuse(List<String> reasons) implements GcEffect {
-        /** Copies the list. */
         public Refuse {
             reasons = List.copyOf(reasons);
         }
     }
 
-    /** Tell the leader that no run is ready, and for each why. Nothing was done. */
+    /** Report to the leader why no run is ready yet. Nothing was done. */
     record Wait(List<String> reasons) implements GcEffect {
-        /** Copies the list. */
         public Wait {
             reasons = List.copyOf(reasons);
         }

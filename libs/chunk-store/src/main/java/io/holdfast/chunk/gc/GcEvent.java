@@ -7,10 +7,9 @@ import java.util.UUID;
 
 /** An input to a store's GC state machine. */
 public sealed interface GcEvent {
-    /** The store was opened: the sessions and marks of the process before are no more. */
+    /** The store was opened, which discards the sessions and marks of the previous process. */
     record Opened() implements GcEvent {}
 
-    /** A session began. */
     record SessionOpened(UUID session) implements GcEvent {}
 
     /** A session was closed or has expired; its pins are gone. */
@@ -19,7 +18,7 @@ public sealed interface GcEvent {
     /** The leader orders a mark. */
     record MarkOrdered(Order order) implements GcEvent {}
 
-    /** Everything that the roots reach has been visited, and is resurrected; the store's time then. */
+    /** The walk has visited and resurrected all reachable frames, finishing at {@code storeMicros}. */
     record Walked(long run, long storeMicros) implements GcEvent {}
 
     /** The mark could not be finished; nothing of it stays. */
@@ -30,19 +29,18 @@ public sealed interface GcEvent {
 
     /** No fossil of these runs is left. */
     record Emptied(Set<Long> runs) implements GcEvent {
-        /** Copies the set. */
         public Emptied {
             runs = Set.copyOf(runs);
         }
     }
 
     /**
-     * The lease under which the leader orders, and two clocks.
+     * The epoch and clock readings of a mark or sweep order.
      *
-     * @param epoch in which the leader is active
-     * @param leaderMicros its time
-     * @param storeMicros the store's time when the order came
-     * @param peersSkewMillis largest disagreement that the leader knows of among the members
+     * @param epoch the leader's epoch
+     * @param leaderMicros the leader's time
+     * @param storeMicros the store's time on receipt
+     * @param peersSkewMillis the largest clock skew among the members that the leader knows of
      */
     record Order(Epoch epoch, long leaderMicros, long storeMicros, long peersSkewMillis) {
         long skewMillis() {
@@ -51,7 +49,7 @@ public sealed interface GcEvent {
     }
 
     /**
-     * What the leader says about the store's site, for the freeze of G4.
+     * The state of the store's site according to the leader, which may freeze sweeps (rule G4 in GC.md).
      *
      * @param settled whether the site is ACTIVE or STANDBY in the order's epoch
      * @param role its role, for the message
@@ -61,12 +59,11 @@ public sealed interface GcEvent {
      */
     record Standing(
             boolean settled, String role, long outOfSyncMillis, boolean forced, Set<String> pins) {
-        /** Copies the set. */
         public Standing {
             pins = java.util.Collections.unmodifiableSet(new TreeSet<>(pins));
         }
 
-        /** Nothing stands in the way. */
+        /** Returns a site state that allows sweeping. */
         public static Standing calm(String role) {
             return new Standing(true, role, 0, false, Set.of());
         }

@@ -15,7 +15,7 @@ import java.util.function.IntConsumer;
 import java.util.function.IntToLongFunction;
 
 /**
- * Explains why each byte of a store is kept or deleted. Pure; reads nodes by the graph.
+ * Explains why each byte of a store is kept or deleted. Pure.
  *
  * @param frames frames whose bytes the store has
  * @param bytes of all groups: the lengths of all files of the store, holes included
@@ -25,17 +25,16 @@ import java.util.function.IntToLongFunction;
  */
 public record GcPlan(
         long frames, long bytes, List<Group> groups, List<PieceLine> pieces, Optional<Cost> cost) {
-    /** Copies the lists. */
     public GcPlan {
         groups = List.copyOf(groups);
         pieces = List.copyOf(pieces);
     }
 
     /**
-     * What a store's bucket is asked for, about.
+     * The estimated bucket traffic of a sweep.
      *
-     * @param bytesRead from the bucket: what stays of an object is written into a smaller one
-     * @param bytesFreed in the bucket, once no lock keeps the old objects
+     * @param bytesRead to copy the live parts of objects into smaller ones
+     * @param bytesFreed once the locks on the old objects have expired
      */
     public record Cost(long requests, long bytesRead, long bytesWritten, long bytesFreed) {}
 
@@ -43,7 +42,7 @@ public record GcPlan(
     public enum Outcome {
         /** A piece that stays needs it, or the store itself does. */
         STAYS,
-        /** Nothing that stays needs it; it waits for something. */
+        /** Unreferenced, but not yet due for deletion. */
         WAITS,
         /** The next sweep deletes it. */
         GOES,
@@ -60,35 +59,31 @@ public record GcPlan(
     public record Group(Outcome outcome, String reason, long frames, long bytes) {}
 
     /**
-     * A data piece.
+     * The plan for one backup.
      *
-     * @param piece its identity
-     * @param stays whether it holds what it refers to
-     * @param reason why
-     * @param bytes of all that it refers to; its own bytes alone where it is no backup
-     * @param ownBytes of what no piece listed before it refers to; pieces that stay come first, oldest first
+     * @param stays whether it is kept, with all that it references
+     * @param bytes the size of all that it references; equal to {@code ownBytes} for a partial or orphaned piece
+     * @param ownBytes the part that no earlier line references; kept pieces come first, oldest first
      */
     public record PieceLine(UUID piece, boolean stays, String reason, long bytes, long ownBytes) {}
 
     /**
-     * What is to become of a PIECE frame.
+     * Whether a piece is kept as a root, and why.
      *
-     * @param stays whether it is a root
-     * @param reason why, in words that many pieces share
+     * @param reason generic text, by which pieces are grouped
      */
     public record Fate(boolean stays, String reason) {
-        /** Of a piece that its job did not report, see {@code EndedJobPieces}. */
+        /** The fate of a piece that its job did not report; see {@code EndedJobPieces}. */
         public static final Fate NOBODYS =
                 new Fate(false, "left by a job that is over; in no catalog");
     }
 
-    /** What is to become of every PIECE frame. */
+    /** Decides the fate of each piece. */
     @FunctionalInterface
     public interface Fates {
-        /** Of one that a job has made. */
         Fate of(UUID job, ChunkId header);
 
-        /** Whether a part piece is nobody's, see {@code EndedJobPieces}. */
+        /** Whether a partial backup is an orphan; see {@code EndedJobPieces}. */
         default boolean dropsPart(PieceHeader part) {
             return false;
         }
@@ -98,31 +93,25 @@ public record GcPlan(
     }
 
     /**
-     * A data piece as a root.
+     * A piece from which the plan walks.
      *
-     * @param piece its identity
-     * @param frame number of its PIECE frame
-     * @param stays whether it is a root
-     * @param reason why
-     * @param backup false for a part, and for what its job has not reported. A client chooses how many of these there are, so they get no walk of their own
+     * @param frame the number of its PIECE frame
+     * @param stays whether it is kept
+     * @param backup false for partial and orphaned pieces. A client controls their number, so they get no full walk of their
+     *     own
      */
     public record Root(UUID piece, int frame, boolean stays, String reason, boolean backup) {}
 
     /**
-     * The plan for a store.
+     * Computes the plan for a store.
      *
-     * @param roots every PIECE frame that is held
-     * @param end number of frames
-     * @param size bytes of a frame; 0 for one that has none any more
-     * @param graph what frames name
-     * @param damaged frames whose bytes are not what was appended
-     * @param fossils what every frame is
-     * @param state what the collector knows
+     * @param roots every stored PIECE frame
+     * @param end the number of frames
+     * @param size returns a frame's size; 0 once it is removed
      * @param order the order that a sweep would be given now
-     * @param standing of the store's site
-     * @param fates asked whether to go on
-     * @param unneeded is told each frame that waits or goes
-     * @throws IOException when a node cannot be read
+     * @param fates checked for cancellation
+     * @param unneeded receives each frame whose outcome is WAITS or GOES
+     * @throws IOException if a node cannot be read
      */
     public static GcPlan of(
             List<Root> roots,
@@ -202,7 +191,6 @@ public record GcPlan(
         return new GcPlan(totals.frames, totals.allBytes, totals.groups(), lines, Optional.empty());
     }
 
-    /** This plan, and what a store has beside its frames. */
     public GcPlan and(List<Group> around) {
         List<Group> all = new ArrayList<>(groups);
         all.addAll(around);
@@ -211,7 +199,6 @@ public record GcPlan(
         return new GcPlan(frames, bytes + more, all, pieces, cost);
     }
 
-    /** This plan, and what it costs. */
     public GcPlan costing(Cost of) {
         return new GcPlan(frames, bytes, groups, pieces, Optional.of(of));
     }

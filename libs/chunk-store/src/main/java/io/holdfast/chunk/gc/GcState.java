@@ -30,17 +30,16 @@ public record GcState(
         List<Run> runs,
         Optional<Walk> walk,
         Set<UUID> sessions) {
-    /** Most runs that may wait with fossils. */
+    /** The maximum number of runs with unswept fossils. */
     public static final int MAX_RUNS = 16;
 
     /**
      * A collector's fixed configuration.
      *
      * @param grace how long a fossil waits between its first and its second mark
-     * @param maxSkew from which disagreement of clocks on nothing is marked or swept
+     * @param maxSkew the clock skew at which marks and sweeps are refused
      */
     public record Config(Duration grace, Duration maxSkew) {
-        /** 24 hours and 5 minutes. */
         public static final Config DEFAULT =
                 new Config(Duration.ofHours(24), Duration.ofMinutes(5));
     }
@@ -56,7 +55,6 @@ public record GcState(
      */
     public record Run(
             long number, Epoch epoch, long atMicros, Set<UUID> sessions, OptionalLong confirmedBy) {
-        /** Copies the set. */
         public Run {
             sessions = sorted(sessions);
         }
@@ -75,18 +73,15 @@ public record GcState(
     /**
      * A mark in progress.
      *
-     * @param number of the run that it becomes
-     * @param order the order
-     * @param confirms runs for which it is the second mark
+     * @param number the number of the resulting run
+     * @param confirms the runs for which this is the second mark
      */
     public record Walk(long number, GcEvent.Order order, Set<Long> confirms) {
-        /** Copies the set. */
         public Walk {
             confirms = sorted(confirms);
         }
     }
 
-    /** Copies the collections. */
     public GcState {
         runs = List.copyOf(runs);
         sessions = sorted(sessions);
@@ -101,7 +96,6 @@ public record GcState(
         return new GcState(config, fence, 0, List.of(), Optional.empty(), Set.of());
     }
 
-    /** The numbers of the runs. */
     public Set<Long> numbers() {
         Set<Long> numbers = new TreeSet<>();
         runs.forEach(run -> numbers.add(run.number()));

@@ -16,7 +16,7 @@ import java.util.UUID;
  * keeps the state and must serialize events. Per-frame states are in {@link FrameGcStates}.
  *
  * <table>
- * <caption>A frame's way; r and s are runs, s after r</caption>
+ * <caption>Frame states; r and s are runs, s after r</caption>
  * <tr><th>from -> to</th><th>when</th><th>rule</th></tr>
  * <tr><td>LIVE -> FOSSIL(r)</td><td>the walk of r did not reach it, it is older than the walk, and no
  *     session pins it</td><td>G2</td></tr>
@@ -44,7 +44,7 @@ import java.util.UUID;
  * be durable before it is told; clocks are compared at both marks; a mark adopts fossils of other epochs.
  */
 public final class GcStateMachine {
-    /** The clauses of G3, G4 and G7; only tests switch one off. */
+    /** Switches for the safety rules G3, G4 and G7 in GC.md. Only tests turn one off. */
     record Rules(
             boolean secondMark,
             boolean grace,
@@ -81,10 +81,7 @@ public final class GcStateMachine {
         };
     }
 
-    /**
-     * Why the fossils of a run cannot be swept now; empty when they can. For people: what {@link
-     * GcEvent.SweepOrdered} would be answered.
-     */
+    /** Returns the human-readable reasons why a run cannot be swept now; empty if it can. */
     public static List<String> obstacles(
             GcState state, long number, GcEvent.Order order, GcEvent.Standing standing) {
         List<String> reasons = new ArrayList<>(refusals(state, order, Rules.ALL));
@@ -272,7 +269,7 @@ public final class GcStateMachine {
                 state.runs().stream().filter(run -> !runs.contains(run.number())).toList());
     }
 
-    // ---- both
+    // ---- shared checks
 
     private static List<String> refusals(GcState state, GcEvent.Order order, Rules rules) {
         List<String> reasons = new ArrayList<>();

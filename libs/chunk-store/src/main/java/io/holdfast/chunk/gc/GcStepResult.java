@@ -9,7 +9,6 @@ import java.util.List;
  * @param effects what to do, in this order
  */
 public record GcStepResult(GcState state, List<GcEffect> effects) {
-    /** Copies the list. */
     public GcStepResult {
         effects = List.copyOf(effects);
     }

@@ -18,7 +18,7 @@ import java.util.UUID;
 public final class PartPieceRetention {
     private static final long KEPT_MICROS = Duration.ofDays(30).toMillis() * 1000;
 
-    /** By how much the clocks of two leaders may disagree, and more. */
+    /** A generous bound on the clock skew between two leaders. */
     private static final long SKEW_MICROS = Duration.ofHours(1).toMillis() * 1000;
 
     private record Source(UUID client, String dataPiece) {
@@ -28,10 +28,10 @@ public final class PartPieceRetention {
     }
 
     /**
-     * A part piece.
+     * A partial backup.
      *
-     * @param frame number of its PIECE frame
-     * @param piece the identity that the whole one was to have
+     * @param frame the number of its PIECE frame
+     * @param piece the id that the finished backup would have had
      */
     public record Part(int frame, UUID piece, UUID job, Source source, long madeMicros) {}
 
@@ -40,13 +40,13 @@ public final class PartPieceRetention {
     private final List<Part> parts = new ArrayList<>();
     private final long nowMicros;
 
-    /** At a time of the leader. */
+    /** @param nowMicros the leader's time */
     public PartPieceRetention(long nowMicros) {
         this.nowMicros = nowMicros;
     }
 
     /**
-     * Takes note of a piece that the store holds; give it all of them before asking.
+     * Records a stored piece. Add all before calling {@link #isObsolete}.
      *
      * @param frame number of its PIECE frame: later ones have higher numbers
      */
@@ -63,12 +63,10 @@ public final class PartPieceRetention {
         }
     }
 
-    /** The part pieces among them. */
     public List<Part> parts() {
         return Collections.unmodifiableList(parts);
     }
 
-    /** Whether a part piece may go. */
     public boolean isOver(Part part) {
         return whole.getOrDefault(part.source(), Long.MIN_VALUE) >= part.madeMicros()
                 || last.getOrDefault(part.job(), part.frame()) > part.frame()

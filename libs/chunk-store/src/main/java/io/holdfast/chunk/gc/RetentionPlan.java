@@ -215,7 +215,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
 
     private record Counted(String reason, String kind) {}
 
-    /** Why pieces of one source are kept by a count; {@code newestFirst} is sorted so. */
+    /** Returns the pieces of one source that the policy's counts keep, each with the reason. */
     private static Map<UUID, Counted> counted(List<Piece> newestFirst, long nowMicros) {
         List<Piece> candidates =
                 newestFirst.stream()
@@ -258,7 +258,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
                         day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR));
     }
 
-    /** One piece of each of the newest {@code count} periods that have one: that with the longest lock, else the newest. */
+    /** Keeps one piece from each of the newest {@code count} non-empty periods: the longest locked, or else the newest. */
     private static void periods(
             List<Piece> newestFirst,
             int count,

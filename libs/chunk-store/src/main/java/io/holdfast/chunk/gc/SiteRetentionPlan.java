@@ -37,25 +37,20 @@ import java.util.function.Predicate;
  * @param verdicts by source, then newest first
  */
 public record SiteRetentionPlan(List<Verdict> verdicts) {
-    /** Copies the list. */
     public SiteRetentionPlan {
         verdicts = List.copyOf(verdicts);
     }
 
     /**
-     * A data piece, as far as the retentions of both sites ask.
+     * The inputs of the decision for one backup; see also {@link RetentionPlan.Piece}.
      *
-     * @param id its identity
-     * @param source as in {@link RetentionPlan.Piece}
-     * @param timeMicros as there
-     * @param local retention at local of the policy in force for its source
-     * @param dr the same at DR
-     * @param drMayGoFirst whether that policy lets DR go first
-     * @param held whether a legal hold names it
-     * @param restorable whether its job ended whole
-     * @param proven whether the site that would go on keeping it alone is known to have it
-     * @param expiredAt where it has expired before
-     * @param counting as in {@link RetentionPlan.Piece}
+     * @param local its policy's retention at the local site
+     * @param dr its policy's retention at DR
+     * @param drMayGoFirst whether the policy lets the DR copy expire first
+     * @param held whether it is under a legal hold
+     * @param restorable whether its job completed
+     * @param proven whether the site that would keep the only copy is known to have it
+     * @param expiredAt the sites where it has already expired
      */
     public record Piece(
             UUID id,
@@ -70,7 +65,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             Set<Site> expiredAt,
             RetentionPlan.Counting counting) {
 
-        /** Copies the set, and refuses the witness, which keeps nothing. */
+        /** Rejects the witness, which stores no backups. */
         public Piece {
             expiredAt = Set.copyOf(expiredAt);
             if (expiredAt.contains(Site.WITNESS)) {
@@ -78,7 +73,6 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             }
         }
 
-        /** The same, of which it is another thing whether the other site is known to have it. */
         public Piece withProven(boolean isProven) {
             return new Piece(
                     id,
@@ -97,12 +91,10 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
 
     /** One piece's fate at each site. */
     public record Verdict(Piece piece, RetentionPlan.Verdict local, RetentionPlan.Verdict dr) {
-        /** What a site does. */
         public RetentionPlan.Verdict at(Site site) {
             return site == Site.DR ? dr : local;
         }
 
-        /** Where it is to expire now. */
         public Set<Site> expires() {
             Set<Site> sites = new TreeSet<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
@@ -113,7 +105,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             return sites;
         }
 
-        /** The same, but where it was to expire now it stays for this reason. */
+        /** Returns a copy in which each EXPIRE becomes KEEP with this reason. */
         public Verdict waits(String reason, String kind) {
             return new Verdict(piece, waits(local, reason, kind), waits(dr, reason, kind));
         }
@@ -125,7 +117,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                     : verdict;
         }
 
-        /** The same, with a remark after the reason of each site that keeps it. */
+        /** Returns a copy with a remark appended to each KEEP reason. */
         public Verdict noting(String remark) {
             return new Verdict(piece, noting(local, remark), noting(dr, remark));
         }
@@ -140,7 +132,6 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                     : verdict;
         }
 
-        /** The sites that keep it. */
         public Set<Site> keeps() {
             Set<Site> sites = new TreeSet<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
@@ -151,14 +142,14 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             return sites;
         }
 
-        /** What becomes of it as a whole: it stays while a site keeps it. */
+        /** Returns the combined action: KEEP while any site keeps the piece. */
         public Action action() {
             return !keeps().isEmpty()
                     ? Action.KEEP
                     : expires().isEmpty() ? Action.GONE : Action.EXPIRE;
         }
 
-        /** Why, in one line. */
+        /** Returns the reasons of both sites in one line. */
         public String reason() {
             return local.action() == dr.action() && local.reason().equals(dr.reason())
                     ? local.reason()
@@ -167,11 +158,9 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
     }
 
     /**
-     * Plans for all pieces at once.
+     * Plans all pieces at once; see {@link RetentionPlan#of}.
      *
-     * @param nowMicros as in {@link RetentionPlan#of}
-     * @param clockTrusted as there
-     * @param active the site that takes backups: what is not proven may be there alone
+     * @param active the site that takes backups, which may have the only copy of an unproven piece
      */
     public static SiteRetentionPlan of(
             List<Piece> pieces, long nowMicros, boolean clockTrusted, Site active) {
@@ -188,19 +177,18 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                 plan(pieces, Piece::local, goneAtDr, nowMicros, clockTrusted, drLacks);
         List<Verdict> verdicts = new ArrayList<>();
         for (int i = 0; i < pieces.size(); i++) {
-            // All three are of the same pieces in the same order.
+            // The three lists have the same pieces in the same order.
             Piece piece = java.util.Objects.requireNonNull(byId.get(local.get(i).piece().id()));
             verdicts.add(together(piece, local.get(i), dr.get(i), localAtDr.get(i)));
         }
         return new SiteRetentionPlan(verdicts);
     }
 
-    /** Those that expire somewhere now. */
     public List<Verdict> expiring() {
         return verdicts.stream().filter(v -> !v.expires().isEmpty()).toList();
     }
 
-    /** What a site would do by itself; {@code lacks}: it may lack what is not proven. */
+    /** Plans one site in isolation. */
     private static List<RetentionPlan.Verdict> plan(
             List<Piece> pieces,
             Function<Piece, Retention> retention,
@@ -224,7 +212,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         String source = "";
         boolean keepsOlder = false;
         for (int i = verdicts.size() - 1; i >= 0; i--) {
-            // Both are of the same pieces in the same order: by source, then newest first.
+            // Both lists have the same pieces in the same order: by source, then newest first.
             RetentionPlan.Verdict verdict = verdicts.get(i);
             keepsOlder &= verdict.piece().source().equals(source);
             source = verdict.piece().source();

@@ -35,7 +35,7 @@ public final class StoreVerifier implements AutoCloseable {
     /** How long a run continues without being polled. */
     public static final Duration LEASE = Duration.ofMinutes(1);
 
-    /** How many damaged frames it remembers; with more it ends, and says so. */
+    /** A run that finds more damage ends with an error. */
     public static final int MAX_HURT = 100_000;
 
     private static final int BATCH = 256;
@@ -48,16 +48,16 @@ public final class StoreVerifier implements AutoCloseable {
     private @Nullable Run current;
 
     /**
-     * How far a run is.
+     * The progress of a run.
      *
-     * @param ended whether it has: nothing changes from then on
-     * @param frames read so far
-     * @param bytes of them
-     * @param allBytes that there are to read; 0 when that is not known
-     * @param found damaged or missing frames that it met
-     * @param left of them, those that are not whole here now
-     * @param pieces PIECE frames with something below them that is not whole here, at most 1,000
-     * @param problem why it ended early, what it had no space for, or that the store has failed; else empty
+     * @param ended whether the result is final
+     * @param frames frames read so far
+     * @param bytes bytes read so far
+     * @param allBytes total bytes to read; 0 if unknown
+     * @param found damaged or missing frames found
+     * @param left how many of those are not repaired
+     * @param pieces the PIECE frames of affected backups, at most 1,000
+     * @param problem why the run ended early or lacked space, or the store's failure; otherwise empty
      */
     public record Progress(
             boolean ended,
@@ -68,18 +68,16 @@ public final class StoreVerifier implements AutoCloseable {
             long left,
             List<ChunkId> pieces,
             String problem) {
-        /** Copies the list. */
         public Progress {
             pieces = List.copyOf(pieces);
         }
     }
 
     /**
-     * Verifies {@code store}, which stays the caller's.
+     * The caller closes {@code store}.
      *
-     * @param repairer puts back what is damaged, where that is asked for
-     * @param expected PIECE frames that should be here, as the cluster state has them now; where it throws, a run over the whole
-     *     store ends with that problem
+     * @param expectedPieces supplies the PIECE frames that the cluster state expects here; an exception ends a full run with
+     *     that problem
      */
     public StoreVerifier(
             CollectableStore store, FrameRepairer repairer, Supplier<Set<ChunkId>> expected) {
@@ -89,12 +87,12 @@ public final class StoreVerifier implements AutoCloseable {
     }
 
     /**
-     * Begins a run, or says how far it is.
+     * Starts a run or polls its progress.
      *
-     * @param id of the run. Whoever asks for the same as a run that is in progress joins it
-     * @param pieces PIECE frames to read with all below them; none: the whole store
-     * @param heals whether what is damaged is put back from the other site
-     * @return empty when a run that was ordered otherwise is in progress
+     * @param id identifies the request; a request equal to the running one joins it
+     * @param pieces the PIECE frames to verify with all below them; empty for the whole store
+     * @param repair whether to repair damage from the other site
+     * @return empty if a different run is in progress
      */
     public synchronized Optional<Progress> verify(
             UUID id, Collection<ChunkId> pieces, boolean heals) {
@@ -116,7 +114,6 @@ public final class StoreVerifier implements AutoCloseable {
         return Optional.of(run.progress());
     }
 
-    /** How far the run is that is in progress. */
     public synchronized Optional<Progress> running() {
         return Optional.ofNullable(current).map(Run::progress).filter(now -> !now.ended());
     }
@@ -137,7 +134,7 @@ public final class StoreVerifier implements AutoCloseable {
         }
     }
 
-    /** What an operator is told of a store with this {@link CollectableStore#failure}. */
+    /** Formats a {@link CollectableStore#failure} for the operator. */
     public static String failed(String why) {
         return "accepts no more data, as writing has failed ("
                 + why
@@ -163,7 +160,7 @@ public final class StoreVerifier implements AutoCloseable {
         volatile boolean closed;
         volatile boolean ended;
 
-        /** Of the thread alone. */
+        /** Accessed only by the run's thread. */
         private String noRoom = "";
 
         // Guarded by this.
@@ -242,7 +239,7 @@ public final class StoreVerifier implements AutoCloseable {
             }
         }
 
-        // ---- every frame of the log
+        // ---- Log scan
 
         private void readLog() throws IOException {
             synchronized (this) {
@@ -272,7 +269,7 @@ public final class StoreVerifier implements AutoCloseable {
 
         private boolean isWhole(ChunkStore.TailEntry frame) throws IOException {
             if (frame.damage().isPresent()) {
-                return store.holds(frame.id()); // it was put back meanwhile
+                return store.holds(frame.id()); // true if it was repaired meanwhile
             }
             try {
                 store.read(frame.id());
@@ -292,7 +289,7 @@ public final class StoreVerifier implements AutoCloseable {
             }
         }
 
-        // ---- what pieces reach
+        // ---- Manifest walk
 
         private void walk(Set<ChunkId> all) throws IOException {
             UUID session = UUID.randomUUID();
@@ -312,7 +309,7 @@ public final class StoreVerifier implements AutoCloseable {
             }
         }
 
-        /** A piece without room does not keep the others from being healed. */
+        /** Lack of space for one piece does not stop the repair of the others. */
         private boolean completes(ChunkId piece) throws IOException {
             try {
                 return repairer.complete(piece).isEmpty();
@@ -322,7 +319,7 @@ public final class StoreVerifier implements AutoCloseable {
             }
         }
 
-        /** What was put back since, by this run or by another, is whole. */
+        /** Forgets the damage that was repaired meanwhile, by this run or otherwise. */
         private void lookAgain() throws IOException {
             List<ChunkId> now;
             synchronized (this) {
@@ -343,8 +340,8 @@ public final class StoreVerifier implements AutoCloseable {
         }
 
         /**
-         * Finds of each piece whether all below it is whole. Takes a few bits for each frame of the store, however deep or wide
-         * a client has made its manifest. A frame is read once for all pieces; the nodes of a hurt piece again, as a rule twice.
+         * Checks that each piece is complete. Uses a few bits per stored frame, however deep or wide a manifest is. A frame is
+         * read once for all pieces; the nodes of a damaged piece usually twice more.
          */
         private final class Walk {
             private final ClientVisibleFrames.Frames frames;
@@ -358,7 +355,7 @@ public final class StoreVerifier implements AutoCloseable {
 
             boolean isWhole(ChunkId piece) throws IOException {
                 if (frames.find(piece) < 0) {
-                    hurt(piece); // every member of a pool has it
+                    hurt(piece); // every pool member must have the PIECE frame
                     return false;
                 }
                 boolean whole = reach(List.of(piece));
@@ -367,7 +364,7 @@ public final class StoreVerifier implements AutoCloseable {
                     int number = waiting.next();
                     boolean data = frames.kind(number) == FrameKind.DATA;
                     if (data && pieces.isEmpty()) {
-                        continue; // the log was read through
+                        continue; // already verified by the log scan
                     }
                     Optional<List<ChunkId>> children = children(number, !pieces.isEmpty());
                     if (children.isEmpty() || !reach(children.get())) {
@@ -383,7 +380,11 @@ public final class StoreVerifier implements AutoCloseable {
                 return whole;
             }
 
-            /** Lets frames wait that were not seen before. @return false when one is missing, or known to be broken */
+            /**
+             * Queues the frames not seen before.
+             *
+             * @return false if one is missing or known to be broken
+             */
             private boolean reach(List<ChunkId> ids) throws Stopped {
                 boolean whole = true;
                 for (ChunkId id : ids) {
@@ -402,18 +403,19 @@ public final class StoreVerifier implements AutoCloseable {
                 return whole;
             }
 
-            /** Marks those of these nodes that lead to something broken: another piece may share them. */
+            /** Marks the nodes that lead to a broken frame, since another piece may share them. */
             private void breakAncestors(BitSet nodes) throws IOException {
                 boolean more = true;
                 for (int pass = 0; more; pass++) {
                     if (pass == MOST_PASSES) {
-                        // A client may have sent a long chain upside down. Who shares these walks
-                        // them anew.
+                        // A client may have stored a long chain in reverse. Give up: pieces that
+                        // share these nodes walk them again.
                         seen.andNot(nodes);
                         return;
                     }
                     more = false;
-                    // Children lie before their parents, unless they were put back or moved.
+                    // Children precede their parents in the log, unless they were repaired or
+                    // moved.
                     for (int n = nodes.nextSetBit(0); n >= 0; n = nodes.nextSetBit(n + 1)) {
                         if (children(n, false).map(this::anyBroken).orElse(true)) {
                             broken.set(n);
@@ -431,7 +433,6 @@ public final class StoreVerifier implements AutoCloseable {
                         .anyMatch(n -> n < 0 || broken.get(n));
             }
 
-            /** Whether another member of the pool looks at it. */
             private boolean isElsewhere(ChunkId id) {
                 if (!store.pooling().isElsewhere(id)) {
                     return false;
@@ -440,7 +441,7 @@ public final class StoreVerifier implements AutoCloseable {
                 return place < 0 || frames.kind(place) == FrameKind.DATA;
             }
 
-            /** Reads a frame. @return empty when it is hurt */
+            /** @return empty if the frame is damaged or missing */
             private Optional<List<ChunkId>> children(int number, boolean counts)
                     throws IOException {
                 goOn();

@@ -228,7 +228,7 @@ class FolderFaultTest {
                 assertThatThrownBy(store::sync)
                         .isInstanceOf(StoreException.Failed.class)
                         .hasMessageContaining(packs.toString())
-                        .hasMessageContaining(another ? "is not the file any more" : "was removed");
+                        .hasMessageContaining(another ? "was replaced" : "was removed");
                 assertThatThrownBy(() -> append(store, frame(9)))
                         .isInstanceOf(StoreException.Failed.class);
             }
