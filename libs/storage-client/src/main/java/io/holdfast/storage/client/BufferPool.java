@@ -9,10 +9,10 @@ public final class BufferPool {
     static final byte[] EMPTY = new byte[0];
     private static final int SMALLEST = 1 << 20;
 
-    /** Less is not worth one of them: a request that is refused gives none back. */
+    /** Smaller requests get a plain array, because a refused request never returns its buffer. */
     private static final int WORTH_BYTES = SMALLEST / 4;
 
-    /** Kept in all: how large a buffer is, an agent decides. */
+    /** Bounds the total, because agents control the size of each buffer. */
     private static final long MOST_BYTES = 64 << 20;
 
     private final AtomicLong kept = new AtomicLong();
@@ -22,7 +22,7 @@ public final class BufferPool {
         this.free = new ArrayBlockingQueue<>(buffers);
     }
 
-    /** An array of at least {@code length} bytes, with anything in it. */
+    /** Returns an array of at least {@code length} bytes with arbitrary content. */
     byte[] take(int length) {
         if (length < WORTH_BYTES) {
             return new byte[length];
@@ -40,23 +40,22 @@ public final class BufferPool {
         return buffer;
     }
 
-    /** Lets go of those that nobody uses now. */
+    /** Drops the idle buffers. */
     public void clear() {
         for (int left = free.size(); left > 0; left--) {
             var _ = next();
         }
     }
 
-    /** Kept for later, in bytes. */
     public long bytes() {
         return kept.get();
     }
 
-    /** Takes it back; the giver must not use it any more. */
+    /** The caller must not use the buffer afterwards. */
     void give(byte[] buffer) {
         if (buffer.length >= SMALLEST
                 && (kept.addAndGet(buffer.length) > MOST_BYTES || !free.offer(buffer))) {
-            kept.addAndGet(-buffer.length); // enough of them
+            kept.addAndGet(-buffer.length); // the pool is full
         }
     }
 }

@@ -9,7 +9,6 @@ import java.util.List;
  * @param missing what it lacks, at most 10,000 ids; empty when the piece is durable
  */
 public record CommitResult(List<ChunkId> missing) {
-    /** Copies the list. */
     public CommitResult {
         missing = List.copyOf(missing);
     }

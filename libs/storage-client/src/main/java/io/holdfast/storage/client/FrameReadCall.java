@@ -24,13 +24,13 @@ import java.util.function.Supplier;
  * replies are buffered.
  */
 final class FrameReadCall implements AutoCloseable {
-    /** Parsed replies that wait, at most. Further ones wait in the flow-control window. */
+    /** The maximum number of buffered replies. Further ones wait in the flow-control window. */
     static final int PREFETCH = 3;
 
-    /** Ids asked for and not yet answered, at most; ids are cheap, frames are not. */
+    /** Can be large, because ids are cheap compared to frames. */
     static final int ASKED = 512;
 
-    /** A storage waits once for as many as it has been asked for ({@code FrameReadHandler}). */
+    /** The storage prefetches all ids of a request together; see {@code FrameReadHandler}. */
     private static final int BATCH = 256;
 
     /** The storage has answered that it cannot serve this call now. */
@@ -55,7 +55,7 @@ final class FrameReadCall implements AutoCloseable {
     private final Supplier<RequestContext> contexts;
     private final StorageSession session;
     private final long stallNanos;
-    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>(); // by request(n)
+    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>(); // bounded by call.request(n)
     private final Iterator<ChunkId> ids;
     private final LinkLatency latency;
     private final long startNanos = System.nanoTime();
@@ -106,7 +106,7 @@ final class FrameReadCall implements AutoCloseable {
         }
     }
 
-    /** Hands the next frame to {@code sink}. @return false when all have been, and the storage has ended the call */
+    /** @return false once all frames are delivered and the storage has ended the call */
     boolean deliverNext(FrameSink sink) throws IOException {
         while (received.isEmpty() && !closed) {
             askAhead();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * ({@link StorageSession#asksFirst}), and not in the storage's memory.
  */
 final class FrameUploadCall implements StorageClient.PutStream {
-    /** A frame of fewer bytes is copied and gathered; of more, sent at once and by itself. */
+    /** Smaller frames are copied into a batch; others are sent immediately. */
     private static final int SMALL_BYTES = 32 << 10;
 
     private static final int GATHER_BYTES = 128 << 10;
@@ -41,7 +41,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
 
-    /** Requests that wait for a grant; the first has been asked for. */
+    /** Requests that await a grant. One has been requested for the first of them. */
     private final ArrayDeque<PutRequest> ungranted = new ArrayDeque<>();
 
     private long inFlightBytes;
@@ -123,14 +123,14 @@ final class FrameUploadCall implements StorageClient.PutStream {
         }
     }
 
-    /** After an error every method throws it again. Holds the lock. */
+    /** Rethrows an earlier failure. Requires the lock. */
     private void requireUnfailed() throws RemoteException {
         if (failure != null) {
             throw failure;
         }
     }
 
-    /** Sends what was gathered; gRPC has copied it when this returns. Holds the lock. */
+    /** Sends the batch; its bytes have been copied when this returns. Requires the lock. */
     private void send() {
         if (request.getFramesCount() > 0) {
             if (session.asksFirst()) {
@@ -266,7 +266,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         boolean holds() throws RemoteException;
     }
 
-    /** Waits; time without any event from the other side counts as a stall. Holds the lock. */
+    /** Waits for a condition, and fails if the storage sends nothing for the stall timeout. Requires the lock. */
     private void await(Holds condition, String what) throws RemoteException {
         long seen = events;
         long nanos = stallNanos;

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** Estimates the round trip to a storage as the fastest of the recent answers. Thread-safe. */
 final class LinkLatency {
-    /** Connections for frames on a long link: 12 MiB of default send buffers. A fourth gained nothing in ops/bench/link. */
+    /** The data connections on a high-latency link: 12 MiB of default send buffers. A fourth gained nothing in ops/bench/link. */
     static final int CONNECTIONS = 3;
 
     /** Below this round trip, one connection carries 2 Gbit/s. */
@@ -17,7 +17,7 @@ final class LinkLatency {
     private long fastestAt;
     private volatile boolean isLong;
 
-    /** Notes an answer, by {@link System#nanoTime}. The first one decides nothing, because it includes connecting. */
+    /** Takes {@link System#nanoTime} values. The first sample alone decides nothing, because it includes connecting. */
     synchronized void answered(long sentNanos, long nowNanos) {
         boolean first = fastestNanos == Long.MAX_VALUE;
         if (nowNanos - sentNanos <= fastestNanos || nowNanos - fastestAt > RECENT_NANOS) {

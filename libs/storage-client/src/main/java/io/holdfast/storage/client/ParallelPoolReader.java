@@ -24,13 +24,13 @@ import java.util.stream.Collectors;
  * member is used, which fetches missing frames from the other site.
  */
 final class ParallelPoolReader {
-    /** Frames of one member that wait for their turn, beside those that its call has fetched ahead. */
+    /** The frames buffered per member, in addition to its call's prefetch. */
     private static final int WAITING = 4;
 
     private final PoolSession pool;
     private final Function<String, StorageClient> members;
 
-    /** Members that have lacked what another one had: they are back after a while away, and have not caught up yet. */
+    /** Members that lacked a frame which another had, as happens while catching up after an outage. */
     private final Set<String> behind = new HashSet<>();
 
     private sealed interface Event {}
@@ -51,7 +51,7 @@ final class ParallelPoolReader {
         }
     }
 
-    /** @return how many were handed on */
+    /** @return the number of frames delivered */
     private int untilOneFails(List<ChunkId> ids, FrameSink sink) throws IOException {
         Set<String> shunned = new HashSet<>(pool.absent());
         if (!behind.containsAll(pool.present())) {
@@ -113,7 +113,7 @@ final class ParallelPoolReader {
         }
     }
 
-    /** A read changes nothing: who stalls in it has gone, whatever it has said before. */
+    /** A read has no side effects, so a member that stalls is treated as gone. */
     private static RemoteException failure(Throwable e) {
         return e instanceof RemoteException.Unavailable && e.getCause() == null
                 ? new RemoteException.Unknown(String.valueOf(e.getMessage()), e)

@@ -18,13 +18,12 @@ import org.jspecify.annotations.Nullable;
  * after storing it. Fields may arrive in any order.
  */
 public final class ParsedPutRequest {
-    /** Frames in one request. */
     static final int MAX_FRAMES = 4096;
 
-    /** Of the context, and of the session. Protobuf keeps unknown fields at many times their size. */
+    /** Limits the context and session fields, because protobuf keeps unknown fields at many times their size. */
     private static final int MAX_HEAD_BYTES = 1024;
 
-    /** Fields that are no frames. Each costs its reader far more than the two bytes that it may have. */
+    /** Limits non-frame fields, each of which costs far more to parse than the two bytes it may take. */
     private static final int MAX_OTHERS = 16;
 
     private static final int FIELD_CONTEXT = 1;
@@ -39,7 +38,7 @@ public final class ParsedPutRequest {
     /** Number of the first frame. */
     public final long sequence;
 
-    /** Instead of frames: how many bytes of them the sender asks to send next. */
+    /** In a request without frames, the number of bytes for which the sender wants a grant. */
     public final long askBytes;
 
     public final byte[] buffer;
@@ -69,7 +68,6 @@ public final class ParsedPutRequest {
         this.pool = pool;
     }
 
-    /** How many. */
     public int count() {
         return count;
     }
@@ -89,7 +87,7 @@ public final class ParsedPutRequest {
         pool.give(buffer);
     }
 
-    /** Reads requests into buffers of {@code pool}; what is malformed says so in the value. */
+    /** Parses into buffers of {@code pool}. A malformed request sets {@link #parseError} instead of throwing. */
     public static MethodDescriptor.Marshaller<ParsedPutRequest> marshaller(BufferPool pool) {
         return new MethodDescriptor.Marshaller<>() {
             @Override
@@ -117,7 +115,7 @@ public final class ParsedPutRequest {
         };
     }
 
-    /** What has been read of a request so far. */
+    /** The state of parsing one request. */
     private static final class Reader {
         private final BufferPool pool;
         private @Nullable RequestContext context;
@@ -181,7 +179,7 @@ public final class ParsedPutRequest {
             if (count == ends.length) {
                 ends = Arrays.copyOf(ends, Math.min(MAX_FRAMES, 4 * count));
             }
-            // gRPC hands over a message when all of it has come.
+            // gRPC delivers only complete messages, so available() is exact.
             int available = stream.available();
             if (length > available) {
                 throw new EOFException("frame of " + length + " bytes is cut off");
@@ -193,7 +191,7 @@ public final class ParsedPutRequest {
             ends[count++] = from + length;
         }
 
-        /** Room for this frame, and for those that the stream says are behind it. */
+        /** Grows the buffer for this frame and the rest of the message. */
         private void reserve(int used, int length, int available) throws IOException {
             int needed = used + length;
             if (needed < 0 || needed > WireCodec.MAX_MESSAGE_BYTES) {

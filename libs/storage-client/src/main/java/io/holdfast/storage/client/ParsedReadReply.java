@@ -55,7 +55,7 @@ final class ParsedReadReply {
                 }
             };
 
-    /** The method Read, with frames as arrays. */
+    /** The Read RPC, with replies parsed into byte arrays. */
     static final MethodDescriptor<io.holdfast.agent.proto.v1.ReadRequest, List<byte[]>> METHOD =
             StorageGrpc.getReadMethod().toBuilder(
                             StorageGrpc.getReadMethod().getRequestMarshaller(), MARSHALLER)

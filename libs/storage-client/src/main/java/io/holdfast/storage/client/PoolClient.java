@@ -50,7 +50,7 @@ public final class PoolClient implements StorageTarget {
         this(map, dial, List::getFirst);
     }
 
-    /** @param identity the pool's incarnation, from those of the members that answer */
+    /** @param combineIncarnations derives the pool's incarnation from those of the responding members */
     public PoolClient(
             PoolMap map,
             Function<PoolMap.Member, StorageClient> dial,
@@ -126,7 +126,7 @@ public final class PoolClient implements StorageTarget {
         }
     }
 
-    /** Asks each owner; and for what turns out to be a node or a piece, everybody. */
+    /** Asks each frame's owner, and then all members about the frames that are nodes or pieces. */
     @Override
     public BitSet missing(StorageSession session, List<ChunkId> ids) throws RemoteException {
         PoolSession pool = pool(session);
@@ -153,7 +153,11 @@ public final class PoolClient implements StorageTarget {
 
     private record Had(BitSet missing, BitSet shared) {}
 
-    /** Asks each member for the ids at some places. @return false when one has gone */
+    /**
+     * Asks each member about the ids at its indexes.
+     *
+     * @return false if a member was excluded
+     */
     private boolean ask(
             PoolSession pool,
             List<ChunkId> ids,
@@ -194,8 +198,8 @@ public final class PoolClient implements StorageTarget {
     }
 
     /**
-     * As {@link #commitPiece}, in a session that carries the frames of many clients. It fails where the member that is asked does
-     * not answer, and does not leave that one out: the piece's client may have made a proof that outlasts the call.
+     * Like {@link #commitPiece}, for a session shared by many clients. Fails instead of excluding an unresponsive coordinator,
+     * because one client's manifest can make verification outlast the call.
      */
     public CommitResult commitBeside(StorageSession session, byte[] frame) throws RemoteException {
         return commit(pool(session), frame, false, false);
@@ -253,7 +257,7 @@ public final class PoolClient implements StorageTarget {
         }
     }
 
-    /** A member that does not hear this ends the session itself, once it has been idle for long. */
+    /** A member that misses this call expires the idle session itself. */
     @Override
     public void closeSession(StorageSession session) throws RemoteException {
         PoolSession pool = sessions.remove(session);
@@ -279,7 +283,7 @@ public final class PoolClient implements StorageTarget {
                         .requireOne();
     }
 
-    /** Has it proved anew, by the members that answer now. */
+    /** Verifies the piece again on the members that respond. */
     @Override
     public boolean holds(UUID operation, ChunkId piece) throws RemoteException {
         Optional<StoredPiece> found =
@@ -300,7 +304,7 @@ public final class PoolClient implements StorageTarget {
         return ask(piece).given().values().stream().anyMatch(Optional::isPresent);
     }
 
-    /** Some side by side: each takes a walk of its manifest. */
+    /** Verifies several pieces in parallel, since each needs a walk of its manifest. */
     @Override
     public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
         BitSet lacking = new BitSet();
@@ -315,7 +319,7 @@ public final class PoolClient implements StorageTarget {
                                     PoolResponses.PATIENT,
                                     place -> holds(operation, pieces.get(Integer.parseInt(place))))
                             .requireOne();
-            // One that is not known to be there is asked for again.
+            // A piece without a result counts as missing, so it is checked again.
             places.forEach(place ->
                     lacking.set(Integer.parseInt(place), !held.given().getOrDefault(place, false)));
         }
@@ -340,7 +344,7 @@ public final class PoolClient implements StorageTarget {
                 .requireOne();
     }
 
-    /** The sums over those that answer. Each is sent about as much, so each counts with the smallest disk and the least room. */
+    /** Sums over the responding members. Data is spread evenly, so capacity is the smallest member's times their number. */
     @Override
     public StoreStatus status() throws RemoteException {
         Collection<StoreStatus> all =

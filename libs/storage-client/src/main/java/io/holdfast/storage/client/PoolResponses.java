@@ -15,30 +15,29 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The responses of some pool members that were asked in parallel.
+ * The results of a parallel call to pool members.
  *
- * @param given by node, in the order in which they were named
- * @param failed the others
+ * @param successes the responses by node, in request order
+ * @param failed the errors by node
  */
 public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException> failed) {
-    /** How much later than the first one a member may answer a question that takes no work. */
+    /** For cheap calls: how long to wait for the other members after the first response. */
     public static final Duration PROMPT = Duration.ofSeconds(10);
 
     /** Waits as long as each call's own timeout. */
     public static final Duration PATIENT = Duration.ofDays(1);
 
-    /** A call to one member. */
+    /** A blocking call to one member. */
     public interface Call<T> {
-        /** Blocks. */
         T ask(String node) throws RemoteException;
     }
 
     private record Outcome<T>(String node, @Nullable T answer, @Nullable RemoteException failure) {}
 
     /**
-     * Asks, each in a thread of its own.
+     * Calls each node on its own thread.
      *
-     * @param patience after the first answer; calls that take longer are cut
+     * @param grace how long to wait after the first success; slower calls are cancelled
      */
     public static <T> PoolResponses<T> of(
             Collection<String> nodes, Duration patience, Call<T> question) throws RemoteException {
@@ -93,7 +92,7 @@ public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException
         }
     }
 
-    /** These answers. @throws RemoteException the first failure, where there is no answer at all */
+    /** @throws RemoteException the first failure, if no call succeeded */
     PoolResponses<T> requireOne() throws RemoteException {
         if (given.isEmpty()) {
             throw failed.values().iterator().next();

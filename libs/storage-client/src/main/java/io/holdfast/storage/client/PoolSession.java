@@ -22,7 +22,7 @@ public final class PoolSession {
     private final Map<String, StorageSession> sessions;
     private volatile Set<String> absent;
 
-    /** @param sessions by node; who has none is left out */
+    /** @param sessions by node; members without one are excluded */
     PoolSession(PoolMap map, Map<String, StorageSession> sessions) {
         this.map = map;
         this.sessions = Map.copyOf(sessions);
@@ -42,7 +42,7 @@ public final class PoolSession {
         return map.nodes().stream().filter(node -> !now.contains(node)).toList();
     }
 
-    /** All who have a session, also those who were left out since. */
+    /** Includes members that were excluded later. */
     Set<String> opened() {
         return sessions.keySet();
     }
@@ -55,7 +55,7 @@ public final class PoolSession {
         return map.owner(id.prefix(), absent).node();
     }
 
-    /** Whether a member has gone, or has lost the session. Any other failure is its answer, and the sender's to hear. */
+    /** Whether the member is unreachable or has lost the session. Any other failure must reach the caller. */
     public static boolean isGone(RemoteException e) {
         return switch (e) {
             case RemoteException.Refused refused -> refused.code() == ErrorDetail.Code.NOT_FOUND;
@@ -64,7 +64,11 @@ public final class PoolSession {
         };
     }
 
-    /** Goes on without a member. @throws RemoteException {@code why}, unless it has gone and others are left */
+    /**
+     * Continues the session without a member.
+     *
+     * @throws RemoteException {@code cause}, unless the member is gone and others remain
+     */
     synchronized void leaveOut(String node, RemoteException why) throws RemoteException {
         if (!isGone(why)
                 || Thread.currentThread().isInterrupted()
@@ -83,7 +87,7 @@ public final class PoolSession {
                         .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Leaves out all who have failed. @return whether none has */
+    /** @return true if no member failed */
     boolean hasAll(PoolResponses<?> answers) throws RemoteException {
         for (Map.Entry<String, RemoteException> failed : answers.failed().entrySet()) {
             leaveOut(failed.getKey(), failed.getValue());

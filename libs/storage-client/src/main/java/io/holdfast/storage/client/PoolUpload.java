@@ -20,7 +20,7 @@ final class PoolUpload implements StorageClient.PutStream {
     private final PoolSession pool;
     private final Map<String, Lane> lanes = new ConcurrentSkipListMap<>();
 
-    /** Held while a frame is given to the streams, so that each has its frames in the order of their numbers. */
+    /** Ensures that each stream receives its frames in sequence order. */
     private final ReentrantLock putting = new ReentrantLock();
 
     private volatile long sent;
@@ -68,7 +68,7 @@ final class PoolUpload implements StorageClient.PutStream {
         try {
             return Frame.parse(frame, offset, length).kind() == FrameKind.DATA;
         } catch (StoreException.Corrupt e) {
-            return true; // its owner will say what is wrong with it
+            return true; // the owning member will report the error
         }
     }
 
@@ -95,7 +95,7 @@ final class PoolUpload implements StorageClient.PutStream {
         each(lane -> lane.frames.stream.flush());
     }
 
-    /** Takes no lock of a stream: those call it. */
+    /** Must not take a stream's lock, because the streams call this method. */
     @Override
     public synchronized long durableSequence() {
         long durable = sent;

@@ -63,7 +63,8 @@ final class ProtoStreamReader {
         if (length > most) {
             throw new IOException("a field has " + length + " bytes, and may have " + most);
         }
-        // gRPC hands over a message when all of it has come: a length that lies gets no memory.
+        // gRPC delivers only complete messages, so available() caps the allocation for a forged
+        // length.
         byte[] bytes = new byte[Math.min(length, in.available())];
         if (in.readNBytes(bytes, 0, bytes.length) != length) {
             throw new EOFException("a field of " + length + " bytes is cut off");

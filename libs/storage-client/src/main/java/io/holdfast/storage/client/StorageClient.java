@@ -60,16 +60,16 @@ import java.util.function.Supplier;
  */
 public final class StorageClient implements StorageTarget {
 
-    /** Ids in one Have. */
+    /** The maximum number of ids in one Have request. */
     public static final int MAX_HAVE_IDS = 4096;
 
-    /** A CommitPiece proves a whole manifest: it may take this many times as long as other calls. */
+    /** For calls such as CommitPiece, which verifies a whole manifest. */
     private static final int LONG = 10;
 
     private static final int SEND_AHEAD_BYTES = 2 << 20;
 
     /**
-     * The bounds of a client.
+     * A client's timeouts and limits.
      *
      * @param callTimeout of one call; ten times as much for commits and inventories
      * @param stallTimeout of a stream: how long the storage may be silent
@@ -88,9 +88,9 @@ public final class StorageClient implements StorageTarget {
     private final StripedReader reader;
 
     /**
-     * A client over a channel of {@code GrpcTls}, which stays the caller's.
+     * The caller closes the channel.
      *
-     * @param contexts asked once for every call; see {@link WireCodec#contexts}
+     * @param contexts called once per RPC; see {@link WireCodec#contexts}
      */
     public StorageClient(Channel channel, Supplier<RequestContext> contexts, Options options) {
         this.channel = channel;
@@ -112,7 +112,7 @@ public final class StorageClient implements StorageTarget {
         return openSession(job, identifier, purpose, ticket, "");
     }
 
-    /** The same at one member of the pool that has this map. */
+    /** @param pool the printed pool map; empty for a standalone storage */
     StorageSession openSession(
             UUID job,
             String identifier,
@@ -145,17 +145,17 @@ public final class StorageClient implements StorageTarget {
     }
 
     /**
-     * Names pieces that the client has backed up before.
+     * Declares the client's earlier backups, whose frames the session may then reuse.
      *
      * @param pieces ids of PIECE frames, at most 1000
-     * @return which of them are there; bit i stands for {@code pieces.get(i)}
+     * @return the usable ones; bit i stands for {@code pieces.get(i)}
      */
     @Override
     public BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException {
         return know(session, pieces, Set.of());
     }
 
-    /** The same at a member of a pool, of which some are left out. */
+    /** @param absent the pool members that the session has excluded */
     BitSet know(StorageSession session, List<ChunkId> pieces, Set<String> absent)
             throws RemoteException {
         KnowReply reply =
@@ -191,7 +191,7 @@ public final class StorageClient implements StorageTarget {
         return missing(session, ids, new BitSet());
     }
 
-    /** The same at a member of a pool; {@code shared} gets those that it has, and that every other member must have */
+    /** @param shared receives the frames that this pool member has and all others must have too */
     BitSet missing(StorageSession session, List<ChunkId> ids, BitSet shared)
             throws RemoteException {
         BitSet missing = new BitSet(ids.size());
@@ -313,7 +313,7 @@ public final class StorageClient implements StorageTarget {
         return latency.isLong() ? LinkLatency.CONNECTIONS : 1;
     }
 
-    /** A read of no frames, which every release of the storage takes in a session of any purpose. */
+    /** Sends an empty read, which every release accepts in any kind of session. */
     @Override
     public void keepAlive(StorageSession session) throws RemoteException {
         try {
@@ -336,7 +336,6 @@ public final class StorageClient implements StorageTarget {
         return CallOptions.DEFAULT.withOption(MultiConnectionChannel.CONNECTION, connection);
     }
 
-    /** Ends a session; harmless when it has ended. */
     @Override
     public void closeSession(StorageSession session) throws RemoteException {
         var _ =
@@ -396,7 +395,6 @@ public final class StorageClient implements StorageTarget {
         throw new FormatException("frame kind", Integer.toString(code), 0, "1, 2 or 3");
     }
 
-    /** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
     @Override
     public Optional<StoredPiece> piece(ChunkId header) throws RemoteException {
         PieceReply reply;
@@ -426,7 +424,6 @@ public final class StorageClient implements StorageTarget {
         }
     }
 
-    /** Returns the store's size and free space. */
     @Override
     public StoreStatus status() throws RemoteException {
         StoreStatusReply reply =
@@ -479,31 +476,26 @@ public final class StorageClient implements StorageTarget {
     public interface PutStream extends AutoCloseable {
         /**
          * Sends a frame; blocks on back-pressure and while too much is in flight. The array is free
-         * again when this returns. Small frames are gathered, until there are enough of them or a
-         * call that needs them there: see {@link #flush}.
+         * again when this returns. Small frames are batched; see {@link #flush}.
          *
          * @return its sequence number: 1, 2, 3, ...
          */
         long put(byte[] frame, int offset, int length) throws RemoteException;
 
-        /** Sends a whole array. */
         default long put(byte[] frame) throws RemoteException {
             return put(frame, 0, frame.length);
         }
 
-        /**
-         * Sends what was gathered. Call it at a pause: {@link #awaitDurable} and {@link #finish} do so
-         * by themselves.
-         */
+        /** Sends the batched frames. Call it before a pause; {@link #awaitDurable} and {@link #finish} flush implicitly. */
         void flush() throws RemoteException;
 
-        /** Up to which sequence all is durable. */
+        /** Returns the sequence number up to which all frames are durable. */
         long durableSequence();
 
         /** Blocks until {@code sequence} is durable. */
         void awaitDurable(long sequence) throws RemoteException;
 
-        /** Told each acknowledged sequence, in a thread of the channel; must not block. */
+        /** Sets the listener for acknowledged sequence numbers. It runs on a channel thread and must not block. */
         void onDurable(LongConsumer listener);
 
         /** Waits until all is durable and ends the stream. */

@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * An open session with a storage.
+ * An open session with a storage service.
  *
- * @param id the storage's name for it
- * @param storeIncarnation which store it is: the key of a "have" cache, with the epoch
- * @param asksFirst whether each request with frames waits for the storage's grant
- * @param idle after which the storage ends it if it is not used; zero when that is unknown
+ * @param id assigned by the storage
+ * @param storeIncarnation identifies the store; with the epoch, the key of a "have" cache
+ * @param needsGrants whether each request with frames must wait for the storage's grant
+ * @param idleTimeout after which the storage ends an unused session; zero if unknown
  */
 public record StorageSession(UUID id, UUID storeIncarnation, boolean asksFirst, Duration idle) {
-    /** At a storage that sets no terms. */
+    /** Creates a session without grants or a known idle timeout. */
     public StorageSession(UUID id, UUID storeIncarnation) {
         this(id, storeIncarnation, false, Duration.ZERO);
     }

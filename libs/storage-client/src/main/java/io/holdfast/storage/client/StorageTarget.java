@@ -16,7 +16,7 @@ import java.util.function.BiFunction;
 
 /** The client interface to one storage ({@link StorageClient}, which documents each call) or to a pool ({@link PoolClient}). Thread-safe. */
 public interface StorageTarget {
-    /** Opens a session to replicate, as a node or a storage. */
+    /** Only nodes and storage services may call this. */
     default StorageSession replicate(UUID operation) throws RemoteException {
         return openSession(
                 operation, "", OpenSessionRequest.Purpose.REPLICATE, Ticket.getDefaultInstance());
@@ -27,7 +27,7 @@ public interface StorageTarget {
             UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
             throws RemoteException;
 
-    /** Names pieces that the client has backed up before, and answers which are there. */
+    /** Declares the client's earlier backups for reuse, and returns which of them are usable. */
     BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException;
 
     /** Returns which of these ids must be uploaded. */
@@ -36,7 +36,7 @@ public interface StorageTarget {
     /** Opens a stream of frames. */
     StorageClient.PutStream put(StorageSession session);
 
-    /** Opens a stream whose frames may arrive in any order, which lets it fill a long link. */
+    /** Opens a stream whose frames may arrive in any order, so that it can saturate a high-latency link. */
     default StorageClient.PutStream putUnordered(StorageSession session) {
         return put(session);
     }
@@ -53,15 +53,14 @@ public interface StorageTarget {
     void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink) throws IOException;
 
     /**
-     * The same for frames whose parents the session has read already. The storage may then serve them in any order, which lets
-     * them fill a long link.
+     * Reads frames whose parents the session has already read. The storage may serve those in any order, which saturates a
+     * high-latency link.
      */
     default void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink)
             throws IOException {
         read(session, ids, sink);
     }
 
-    /** Reads one frame. */
     default byte[] read(StorageSession session, ChunkId id) throws RemoteException {
         byte[][] result = new byte[1][];
         try {
@@ -74,13 +73,13 @@ public interface StorageTarget {
         return result[0];
     }
 
-    /** Uses a session, so that it does not expire. */
+    /** Resets the session's idle timer. */
     default void keepAlive(StorageSession session) throws RemoteException {}
 
     /** Ends a session; harmless when it has ended. */
     void closeSession(StorageSession session) throws RemoteException;
 
-    /** Whether a piece is whole there, and durable; for a node. */
+    /** Whether the storage has a piece complete and durable. For nodes only. */
     default boolean holds(UUID operation, ChunkId piece) throws RemoteException {
         StorageSession session = replicate(operation);
         try {
@@ -90,7 +89,7 @@ public interface StorageTarget {
         }
     }
 
-    /** Which of some pieces it does not {@linkplain #holds hold}; bit i stands for {@code pieces.get(i)}. */
+    /** Returns the pieces that the storage does not {@linkplain #holds hold}; bit i stands for {@code pieces.get(i)}. */
     default BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
         BitSet lacking = new BitSet();
         for (int i = 0; i < pieces.size(); i++) {
@@ -99,18 +98,18 @@ public interface StorageTarget {
         return lacking;
     }
 
-    /** Whether a piece was whole when it was committed there, and is kept. Unlike {@link #holds}, its client cannot make this take long. */
+    /** Whether a piece was committed and is still stored. Unlike {@link #holds}, a client's manifest cannot make this slow. */
     default boolean keeps(UUID operation, ChunkId piece) throws RemoteException {
         return holds(operation, piece);
     }
 
-    /** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
+    /** Looks up a committed piece by the id of its PIECE frame. */
     Optional<StoredPiece> piece(ChunkId header) throws RemoteException;
 
     /** Returns the store's size and free space. */
     StoreStatus status() throws RemoteException;
 
-    /** The storage of an order; or the pool that serves in its name, where the ticket has a map. */
+    /** Returns a client for the named storage, or for its pool if the ticket has a pool map. */
     static StorageTarget of(
             Endpoint named,
             TicketBody ticket,

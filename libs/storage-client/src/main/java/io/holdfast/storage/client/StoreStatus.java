@@ -4,20 +4,16 @@ import io.holdfast.chunk.LogPosition;
 import java.util.UUID;
 
 /**
- * The size and free space of a store.
+ * The size and free space of a store or pool.
  *
- * @param incarnation which store it is
- * @param frames held
- * @param frameBytes of them
- * @param packs files that hold them
- * @param freeBytes of the file system below
- * @param diskBytes all of that file system; 0 where an older program does not tell
- * @param roomBytes of the free bytes, those that the other site's storage may fill
- * @param freeFrames that clients may still add to its index; no bound where an older program does not tell
- * @param members of a pool that have answered; 1 for a single store
- * @param streams backups that it takes at once; 0 where an older program does not tell
- * @param end of the durable log
- * @param failed whether it takes no frames because a write or its disk has failed; of a pool, whether all members have
+ * @param freeBytes free space of the file system
+ * @param diskBytes its total size; 0 from an older release
+ * @param roomBytes the free space that replication may use
+ * @param freeFrames how many frames clients may still add; unlimited from an older release
+ * @param members the responding pool members; 1 for a single store
+ * @param streams the limit of concurrent backups; 0 from an older release
+ * @param end the end of the durable log
+ * @param failed whether a write or disk failure makes it reject frames; for a pool, on all members
  */
 public record StoreStatus(
         UUID incarnation,

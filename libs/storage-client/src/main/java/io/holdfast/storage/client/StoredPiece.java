@@ -5,10 +5,9 @@ import io.holdfast.chunk.PieceHeader;
 import java.util.UUID;
 
 /**
- * A data piece with its position in a store.
+ * A committed piece and its position in a store.
  *
- * @param header what it says of itself
- * @param store incarnation of the store
- * @param position of the durable log there, not before the end of the PIECE frame
+ * @param store the store's incarnation
+ * @param position a durable log position at or after the end of the PIECE frame
  */
 public record StoredPiece(PieceHeader header, UUID store, LogPosition position) {}

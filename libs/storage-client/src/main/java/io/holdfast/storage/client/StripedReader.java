@@ -12,8 +12,8 @@ import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
 /**
- * Reads from one storage, over several connections while the link is long. When the storage has no stream free, it waits and
- * goes on with a single one. Thread-safe.
+ * Reads from one storage, over several connections while latency is high. If the storage has no free stream, waits and
+ * continues with a single one. Thread-safe.
  */
 final class StripedReader {
     /** A shorter read is not worth several calls. */
@@ -42,7 +42,7 @@ final class StripedReader {
         read(ids, stripesFor(ids), open, sink);
     }
 
-    /** The same with one call, so that the storage sees a parent before its children. */
+    /** Uses a single call, so that the storage sees a parent before its children. */
     void readInOrder(List<ChunkId> ids, Calls open, FrameSink sink) throws IOException {
         read(ids, 1, open, sink);
     }
@@ -69,7 +69,7 @@ final class StripedReader {
         }
     }
 
-    /** One for each connection that no other read uses. A large read may outlast the others, so it takes all. */
+    /** Returns one stripe per unused connection. A large read may outlast the others, so it uses all connections. */
     private int stripesFor(List<ChunkId> ids) {
         int least = ids.size() > LARGE_FRAMES ? LinkLatency.CONNECTIONS : 1;
         return latency.isLong() && ids.size() >= LEAST_FRAMES

@@ -10,11 +10,11 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
 /**
- * Uploads frames to one storage over several connections while the link is long. They then arrive out of order. Connection 0 stays
+ * Uploads frames to one storage over several connections while latency is high. They then arrive out of order. Connection 0 stays
  * free of frames meanwhile, so that other calls do not queue behind them.
  */
 final class StripedUpload implements StorageClient.PutStream {
-    /** A lane takes this much before another is opened, so that a trickle needs only one. */
+    /** Another lane is opened only when each has this much in flight, so a slow upload needs only one. */
     private static final long LANE_BYTES = 1 << 20;
 
     private final IntFunction<StorageClient.PutStream> open;

@@ -23,7 +23,7 @@ final class UploadLane {
         });
     }
 
-    /** Sends the frame that has number {@code whole} in the upload. Callers must send in that order. */
+    /** Frames must be sent in ascending {@code uploadSequence}. */
     void put(long whole, byte[] frame, int offset, int length) throws RemoteException {
         waiting.add(new Sent(whole, stream.put(frame, offset, length), length));
         waitingBytes.addAndGet(length);
@@ -34,7 +34,7 @@ final class UploadLane {
         return waitingBytes.get();
     }
 
-    /** The number in the upload up to which this lane has nothing unacknowledged. Takes no lock of the stream. */
+    /** Returns the upload sequence number up to which this lane has nothing unacknowledged. Does not lock the stream. */
     synchronized long durableUpTo(long sent) {
         Sent first = waiting.peek();
         while (first != null && first.own() <= durable.get()) {
@@ -44,7 +44,7 @@ final class UploadLane {
         return first == null ? sent : Math.min(sent, first.whole() - 1);
     }
 
-    /** Blocks until this lane's frames up to that number in the upload are durable. */
+    /** Blocks until this lane's frames up to {@code uploadSequence} are durable. */
     void awaitDurable(long whole) throws RemoteException {
         long last =
                 waiting.stream()
