@@ -10,31 +10,39 @@ import java.util.Map;
  * makes no decisions: the cluster state says who may be in it, and who holds what. Thread-safe.
  */
 public interface ComputeGrid extends AutoCloseable {
-    /** Where members find each other. They send jobs to the next port. */
+    /** The discovery port. Jobs are sent to the next higher one. */
     int PORT = 9874;
 
     /** The maximum size of an order or a result. */
     int MAX_BYTES = 16 << 20;
 
-    /** Does a member's jobs, on its own store. */
+    /** Runs jobs on this member's own store. */
     interface Worker {
-        /** Is never interrupted. @return the job's result */
+        /**
+         * Never interrupted.
+         *
+         * @return the job's result
+         */
         byte[] work(TaskKind kind, byte[] order, Progress progress) throws IOException;
     }
 
-    /** Leads from a job to the member that began its task. */
+    /** Sends a job's progress to the member that started the task. */
     interface Progress {
         /** @return false once nobody waits for the job */
         boolean report(byte[] soFar);
     }
 
-    /** From now on these storages are let in, and nobody else: the host of each, by the id in its certificate. */
+    /**
+     * Replaces the set of storages that may join.
+     *
+     * @param hosts their hosts, by certificate id
+     */
     void members(Map<String, String> hosts);
 
-    /** Begins a task with one job at each of these members, of which this may be one. Returns at once. */
+    /** Starts a task with one job on each of these members, which may include this one. Does not block. */
     GridTask execute(TaskKind kind, byte[] order, Collection<String> members);
 
-    /** The members in this one's grid, the oldest first. Empty while its own node does not run. */
+    /** Returns the connected members, oldest first; empty while this grid node is not running. */
     List<String> present();
 
     @Override

@@ -13,11 +13,11 @@ public interface GridEngine {
     PoolMap.Placer placer();
 
     /**
-     * Returns at once; joins the others in the background, and again whenever it has lost them.
+     * Starts a grid node without blocking. It joins, and rejoins, the others in the background.
      *
      * @param storage this member's identity
-     * @param hosts as in {@link ComputeGrid#members}; this member is among them
-     * @param work a folder for what the engine can make again
+     * @param hosts as in {@link ComputeGrid#setMembers}, including this member
+     * @param workFolder for the engine's disposable files
      */
     ComputeGrid start(
             TlsMaterial storage,
@@ -26,7 +26,7 @@ public interface GridEngine {
             ComputeGrid.Worker worker,
             SecurityAlarmSink alarms);
 
-    /** Loads the engine, the first time. @throws IOException when it is not installed */
+    /** Returns the engine, loading it on first use. @throws IOException when it is not installed */
     static GridEngine load() throws IOException {
         return GridEngineLoader.get();
     }

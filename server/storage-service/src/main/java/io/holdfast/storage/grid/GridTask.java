@@ -17,12 +17,10 @@ public final class GridTask {
     private final Map<String, byte[]> progress = new ConcurrentHashMap<>();
     private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
 
-    /** With no job ended. */
     public GridTask(Collection<String> members) {
         members.forEach(member -> results.put(member, new CompletableFuture<>()));
     }
 
-    /** Those that have a job in it. */
     public Collection<String> members() {
         return results.keySet();
     }
@@ -42,7 +40,7 @@ public final class GridTask {
         };
     }
 
-    /** Whether all jobs are done, or known not to be. */
+    /** Whether every job has succeeded or failed. */
     public boolean hasEnded() {
         return results.values().stream().allMatch(CompletableFuture::isDone);
     }
@@ -56,37 +54,34 @@ public final class GridTask {
                         .join();
     }
 
-    /** Gives up the jobs that have not ended. */
+    /** Fails the unfinished jobs and runs the cancel actions. */
     public void cancel() {
         fail("the task was cancelled");
         cancelled.complete(true);
     }
 
-    // ---- for the grid
+    // ---- Called by the grid
 
-    /** Notes how far a job is. */
     public void reported(String member, byte[] soFar) {
         progress.put(member, soFar);
     }
 
-    /** Notes that a job waits for its member to return. */
+    /** Clears the progress of a job that waits for its member to rejoin. */
     public void interrupted(String member) {
         progress.remove(member);
     }
 
-    /** Ends a job as not done, unless it has ended. */
+    /** Has no effect if the job has already ended. */
     public void fail(String member, String why) {
         result(member)
                 .completeExceptionally(
                         new IOException("Storage " + member + " has not done its job: " + why));
     }
 
-    /** The same for all jobs. */
     public void fail(String why) {
         members().forEach(member -> fail(member, why));
     }
 
-    /** Runs once the task is cancelled. */
     public void onCancel(Runnable action) {
         var _ = cancelled.thenRun(action);
     }

@@ -5,14 +5,14 @@ import java.util.Locale;
 
 /** What a task of a pool does at each member. */
 public enum TaskKind {
-    /** Reports how far the member is. Whoever asks waits for it only briefly. */
+    /** Reports the member's status. The caller waits only briefly. */
     STANDING(false),
     REBALANCE(true),
     SCRUB(true),
     VERIFY(true),
-    /** Its order rests on proofs of one moment, so the leader gives a new one instead of a repetition. */
+    /** Never retried: the order depends on point-in-time checks, so the leader issues a new one. */
     MARK(false),
-    /** As {@link #MARK}. */
+    /** Never retried, like {@link #MARK}. */
     SWEEP(false);
 
     private final boolean failsOver;
@@ -26,12 +26,11 @@ public enum TaskKind {
         return failsOver;
     }
 
-    /** A task of this kind that has come so far at a member; {@code total} is 0 when unknown. */
+    /** @param total 0 if unknown */
     public RunningTask at(long done, long total) {
         return RunningTask.newBuilder().setKind(word()).setDone(done).setTotal(total).build();
     }
 
-    /** As commands show it. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -15,14 +15,14 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * One client's resource budget at a storage service, across all its sessions: at most a quarter of each {@link Kind}, and space by the
- * {@link FreeSpace} rule. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
+ * {@link FreeSpace} rule. Nodes and storages have a budget, too, limited only by the storage's total. See ADR 35.
  *
  * <p>Call {@link #tryAcquire} before a resource is used, or {@link #charge} where the amount is known only afterwards, and
- * {@link #release} when the use ends. Space is not released, but forgotten after {@value SlidingDailySum#DAYS} days; server time comes
- * back by itself. Thread-safe.
+ * {@link #release} when the use ends. Space is not released, but forgotten after {@value SlidingDailySum#DAYS} days; server
+ * time refills continuously. Thread-safe.
  */
 public final class ClientBudget implements FrameRepairer.Budget {
-    /** What is budgeted. */
+    /** The budgeted resources. */
     public enum Kind {
         /** Bytes sent to be stored, new or not. */
         STORED_BYTES("space"),
@@ -31,9 +31,9 @@ public final class ClientBudget implements FrameRepairer.Budget {
         SESSIONS("sessions"),
         WRITE_STREAMS("write streams"),
         READ_STREAMS("read streams"),
-        /** Calls that are no streams. */
+        /** Concurrent unary calls. */
         CALLS("calls"),
-        /** Bytes of heap for what sessions know of the store. */
+        /** Bytes of heap for the sessions' sets of visible frames. */
         MEMORY("memory"),
         /** Bytes that are written and not yet fsynced; every other client's fsync waits for them. */
         UNSYNCED_BYTES("write buffer"),
@@ -56,7 +56,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
         }
     }
 
-    /** Work that may read millions of nodes, of which a client has one of each kind in progress. */
+    /** Kinds of expensive work, which may read millions of nodes. A client runs at most one of each at a time. */
     enum Exclusive {
         WALK,
         POOL_COMMIT,
@@ -65,7 +65,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
         THROTTLED_CALL
     }
 
-    /** In a {@link ClientBudgetFile}, the name of {@link #sent}. */
+    /** The {@link ClientBudgetFile} key of the {@link #bytesSent} counts. */
     static final String SENT = "client";
 
     private final ClientBudgets all;
@@ -73,7 +73,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
     private final Map<Kind, Long> used = new EnumMap<>(Kind.class);
     private final Map<Exclusive, Lock> locks = new EnumMap<>(Exclusive.class);
 
-    /** All bytes sent, under {@link #SENT}; and under the label of a space, what was taken of its last tenth. */
+    /** All bytes sent, under {@link #SENT_KEY}, and the usage of each space's last tenth, under its label. */
     private final Map<String, SlidingDailySum> history = new HashMap<>();
 
     private long timeRefilledAt;
@@ -90,7 +90,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
         return client;
     }
 
-    /** Whether {@link #tryAcquire} would succeed as far as this budget goes. Takes nothing, and counts no refusal. */
+    /** Whether this budget has {@code amount} left. Acquires nothing and counts no refusal. */
     public boolean allows(Kind resource, long amount) {
         if (resource.isSpace()) {
             return all.space(resource).admits(amount, sum(resource.label(), SlidingDailySum.DAYS));
@@ -141,7 +141,6 @@ public final class ClientBudget implements FrameRepairer.Budget {
         }
     }
 
-    /** The one sentence of every refusal. */
     String refusal(Kind resource) {
         String rule =
                 switch (resource) {
@@ -162,7 +161,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
                 .formatted(resource.words, client ? "client" : "node", rule);
     }
 
-    /** Takes an amount that is in use already, also beyond the budget. Not for space. */
+    /** Records an amount that is already in use, even beyond the budget. Not for space. */
     synchronized void charge(Kind resource, long amount) {
         long now = used(resource) + amount;
         // Without a bound on the debt, an hour of parallel calls would throttle a client for days.
@@ -204,14 +203,14 @@ public final class ClientBudget implements FrameRepairer.Budget {
         return due;
     }
 
-    /** The lock to hold during such work. Nodes and storages wait for nobody. */
+    /** Nodes and storages get a new lock each time, so they never wait. */
     synchronized Lock lock(Exclusive work) {
         return client
                 ? locks.computeIfAbsent(work, _ -> new ReentrantLock(true))
                 : new ReentrantLock();
     }
 
-    /** Runs a call while holding that lock. */
+    /** Runs a call while holding the lock for its kind of work. */
     <B> B exclusively(Exclusive work, StorageService.Call<B> call) throws IOException {
         Lock lock = lock(work);
         lock.lock();
@@ -222,7 +221,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
         }
     }
 
-    /** Bytes sent within the newest days, today among them. */
+    /** Returns the bytes sent in the last {@code days} days, including today. */
     long sent(int days) {
         return sum(SENT, days);
     }
@@ -245,7 +244,6 @@ public final class ClientBudget implements FrameRepairer.Budget {
         return Map.copyOf(Maps.transformValues(history, SlidingDailySum::saved));
     }
 
-    /** Takes in one of the {@link #saved} counts. */
     synchronized void restore(String name, long[] saved) {
         history.put(name, new SlidingDailySum(all.now(), saved));
     }

@@ -24,7 +24,7 @@ final class ClientBudgetFile {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final String JOB = "job";
 
-    /** Lines of other kinds are a later release's. */
+    /** Other kinds of line come from a later release and are ignored. */
     private static final Set<String> COUNTS =
             Set.of(ClientBudget.SENT, Kind.STORED_BYTES.label(), Kind.INDEX_ENTRIES.label());
 
@@ -38,7 +38,7 @@ final class ClientBudgetFile {
         this.sessions = sessions;
     }
 
-    /** Before the first session. */
+    /** Call before the first session opens. */
     void load() {
         if (Files.notExists(file)) {
             return;
@@ -47,7 +47,7 @@ final class ClientBudgetFile {
             lines.forEach(this::take);
         } catch (IOException | RuntimeException e) {
             log.warn(
-                    "What clients have sent is counted again, in part: {} cannot be read: {}",
+                    "Some upload totals of clients restart from zero: {} cannot be read: {}",
                     file,
                     e.toString());
         }
@@ -85,7 +85,7 @@ final class ClientBudgetFile {
             fails = false;
         } catch (IOException e) {
             if (!fails) {
-                log.warn("{} is not written, and is tried again: {}", file, e.toString());
+                log.warn("Could not write {}; will retry: {}", file, e.toString());
             }
             fails = true;
         }

@@ -18,17 +18,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@link ClientBudget}s of one storage, their totals, and what {@code status} and the metrics say of them. Thread-safe. */
 public final class ClientBudgets {
-    /** So many of the clients that have sent most are reported. */
     public static final int NAMED = 3;
 
     /** Today and the day before. */
     private static final int LATELY_DAYS = 2;
 
     /**
-     * What a client has sent.
+     * A client's upload volume.
      *
-     * @param bytes within two weeks
-     * @param lately those of them within two days
+     * @param bytes in the last two weeks
+     * @param lately in the last two days
      */
     public record Sender(String client, long bytes, long lately) {}
 
@@ -38,7 +37,7 @@ public final class ClientBudgets {
     private final Function<Kind, FreeSpace> spaces;
     private final LongSupplier nanoClock;
 
-    /** From that clock to nanoseconds since 1970, which mean the same to the next process. */
+    /** Converts {@code nanoClock} to nanoseconds since 1970, which stay valid across restarts. */
     private final long offset;
 
     private final Map<String, ClientBudget> clients = new ConcurrentHashMap<>();
@@ -49,7 +48,7 @@ public final class ClientBudgets {
     private volatile @Nullable List<Sender> most;
     private volatile @Nullable Refusal lastRefusal;
 
-    /** @param spaces at any time, what is free of {@link Kind#STORED_BYTES} and {@link Kind#INDEX_ENTRIES} */
+    /** @param freeSpace returns the current free {@link Kind#STORED_BYTES} or {@link Kind#INDEX_ENTRIES} */
     public ClientBudgets(
             StorageLimits limits,
             Function<Kind, FreeSpace> spaces,
@@ -113,13 +112,13 @@ public final class ClientBudgets {
         return Maps.toMap(List.of(Kind.values()), resource -> refusals.getOrDefault(resource, 0L));
     }
 
-    /** Notes that a backup was refused for want of space while the disk had so much free. */
+    /** Records that a backup was refused for lack of space. */
     void backupRefused(long freeBytes) {
         lastRefusal = new Refusal(now(), freeBytes);
         recount();
     }
 
-    /** Whether a backup was refused lately, and no space has been made since. */
+    /** Whether a backup was refused recently and no space has been freed since. */
     public boolean refuses(long freeBytes, long diskBytes) {
         Refusal last = lastRefusal;
         return last != null
@@ -127,12 +126,11 @@ public final class ClientBudgets {
                 && freeBytes <= last.freeBytes() + diskBytes / 100;
     }
 
-    /** Has the next {@link #most()} count anew, which takes a moment for each client. */
+    /** Makes the next {@link #topSenders()} recompute, in time linear in the number of clients. */
     void recount() {
         most = null;
     }
 
-    /** As {@link #most(List)}, of all clients. */
     public List<Sender> most() {
         List<Sender> known = most;
         if (known == null) {
@@ -151,7 +149,10 @@ public final class ClientBudgets {
         return new Sender(client, budget.sent(SlidingDailySum.DAYS), budget.sent(LATELY_DAYS));
     }
 
-    /** Who has sent most lately, and then those who have within two weeks: an honest first backup must not hide a flood. */
+    /**
+     * Returns the largest recent sender, then the largest over two weeks, so that a legitimate first backup cannot hide a
+     * flood.
+     */
     public static List<Sender> most(List<Sender> all) {
         return Stream.concat(
                         all.stream().max(Comparator.comparingLong(Sender::lately)).stream()

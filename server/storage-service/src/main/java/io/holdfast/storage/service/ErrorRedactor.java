@@ -36,7 +36,10 @@ final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
         }
     }
 
-    /** {@link RpcErrors#fromHandler} for this peer. What is read for an agent must have passed {@link #read}. */
+    /**
+     * Like {@link RpcErrors#fromHandler}, but redacted for agents. Read errors must already have been redacted by {@link
+     * #read}.
+     */
     static StatusRuntimeException status(PeerIdentity peer, Throwable thrown) {
         StatusRuntimeException whole = RpcErrors.fromHandler(thrown);
         if (!peer.role().equals(PeerIdentity.AGENT)) {

@@ -24,13 +24,12 @@ import org.jspecify.annotations.Nullable;
  * at a time; frames are read only when the socket takes more.
  */
 final class FrameReadHandler implements StreamObserver<ReadRequest> {
-    /** Ids in one request. */
     static final int MAX_IDS = 1024;
 
-    /** A reply is sent when it has so much: it costs both sides as much as opening some small frames. */
+    /** Frames are batched up to this size, because each reply costs as much as decrypting several small frames. */
     private static final int GATHER_BYTES = 256 << 10;
 
-    /** A reply is sent after this time at the latest, so that an agent does not give a slow disk up. */
+    /** A batch is sent after this time at the latest, so that the agent does not time out on a slow disk. */
     private static final long GATHER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final int READY_BYTES = 2 << 20;
@@ -106,7 +105,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
         gone();
     }
 
-    /** Nothing of the call waits any more, however it has ended. */
+    /** Called when the call has ended in any way and no reply is buffered. */
     private void gone() {
         end();
         leave();
@@ -139,7 +138,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
         }
     }
 
-    /** The content of a restore costs no server time: it may take as long as the disk needs. */
+    /** Restoring file content is not charged as server time: it may take as long as the disk needs. */
     private void serve(StorageSessionRegistry.Session session) throws IOException {
         if (session.purpose == Purpose.RESTORE && !session.ticket.getNamesOnly()) {
             reply(session);
@@ -154,7 +153,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
                         });
     }
 
-    /** Sends the next frames; also those before one that cannot be read. */
+    /** Sends the next batch. If a frame cannot be read, still sends those before it. */
     private void reply(StorageSessionRegistry.Session session) throws IOException {
         ReadReply.Builder reply = ReadReply.newBuilder();
         long began = System.nanoTime();
@@ -207,8 +206,8 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
             if (use != null) {
                 use.close();
             }
-            // Places bound the answers that wait, so a stream with many keeps its place until they
-            // have left.
+            // Stream slots bound the buffered replies, so a stream with a backlog keeps its slot
+            // until it has drained.
             if (replies.isReady()) {
                 leave();
             }

@@ -32,23 +32,23 @@ import org.slf4j.LoggerFactory;
  * next, so one request is in memory. A second thread syncs behind it and acknowledges: while one fsync runs, frames
  * gather for the next. When too much of the sender is not yet durable, the stream waits for its own fsync.
  *
- * <p>A stream either takes one of few places, each with memory for a full window, or gets an {@link UploadGrants grant} for each
+ * <p>A stream either takes one of a few slots, each with memory for a full window, or gets an {@link UploadGrants grant} for each
  * request.
  *
- * <p>However a stream ends, what it has appended is synced before its place is free for another one.
+ * <p>However a stream ends, what it has appended is synced before its slot is free for another one.
  */
 final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final long GATHER_BYTES = 4 << 20;
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
-    /** What a frame counts for at least: an entry of an index, a place in memory, a part of an fsync. */
+    /** Covers the fixed cost of a frame: an index entry, memory and a share of an fsync. */
     private static final int LEAST_BYTES = 4096;
 
-    /** Answers that may wait until the sender has room: each takes thirty times its bytes in memory. */
+    /** Limits the replies buffered for a slow sender; each takes thirty times its size in memory. */
     private static final int UNREAD_BYTES = 1024;
 
-    /** How often a sender that waits for a grant hears that the storage is there. */
+    /** The interval of heartbeats to a sender that waits for a grant. */
     private static final long HEARTBEAT_SECONDS = 10;
 
     private static final Set<Purpose> PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
@@ -70,7 +70,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private long durable;
     private long told;
 
-    /** Of this stream; its budget is charged with them. */
+    /** This stream's part of the budget's unsynced bytes. */
     private long unsyncedBytes;
 
     private volatile int grantedBytes;
@@ -79,7 +79,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private boolean ended;
     private boolean released;
 
-    /** The last frame that the store may have got. Of the call's thread alone. */
+    /** The last frame that may have reached the store. Accessed only by the call's thread. */
     private long offered;
 
     FrameUploadHandler(
@@ -111,7 +111,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     public void onNext(ParsedPutRequest frames) {
         try {
             take(frames);
-            frames.recycle(); // what is refused leaves nothing behind
+            frames.recycle(); // the buffer of a refused request is not pooled
         } catch (IOException | RuntimeException e) {
             syncRest();
             fail(e);
@@ -211,7 +211,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** Holds the lock. */
+    /** Requires the lock. */
     private void releaseGrant() {
         if (grantedBytes > 0) {
             grants.release(budget, grantedBytes);
@@ -219,7 +219,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** While the sender has no budget for more unsynced bytes, each of its streams has one request in an fsync. */
+    /** While the sender is over its budget of unsynced bytes, waits for this stream's earlier frames to be synced. */
     private void awaitOwnSync(long bytes) {
         lock.lock();
         try {
@@ -231,7 +231,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** Holds the lock. A stream that has ended has released all. */
+    /** Requires the lock. Does nothing once the stream has released its resources. */
     private void chargeUnsynced(long bytes) {
         if (!released) {
             unsyncedBytes += bytes;
@@ -267,7 +267,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. */
+    /** Validates all frames before any is appended. A correct agent never fails this, so the job of one that does is banned. */
     private void requireFrames(StorageSessionRegistry.Session session, ParsedPutRequest frames)
             throws StoreException.Corrupt {
         for (int i = 0; i < frames.count(); i++) {
@@ -304,8 +304,8 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     }
 
     /**
-     * For a stream that breaks off; in the call's thread, so nothing is appended meanwhile. Else a client could leave frames
-     * in the store's memory, stream after stream, that nobody syncs.
+     * Syncs the frames of an aborted stream, or a client could fill the store's memory with unsynced frames. Runs on the call's
+     * thread, so nothing is appended meanwhile.
      */
     private void syncRest() {
         if (offered <= durable()) {
@@ -328,7 +328,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** The first message says whose stream this is. Chunks are welcome in any epoch. */
+    /** Binds the stream to the session in its first message. Chunks are accepted in any epoch. */
     private StorageSessionRegistry.Use begin(ParsedPutRequest frames) {
         if (frames.context == null) {
             throw RpcErrors.refused(
@@ -451,7 +451,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** An answer says all that those before it would have said, so none is kept for a sender that does not read. */
+    /** Acknowledgements are cumulative, so none is queued for a sender that is not reading. */
     private void tellIfRoom() {
         lock.lock();
         try {
@@ -463,7 +463,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** Holds the lock. */
+    /** Requires the lock. */
     private void tell() {
         if (told < durable) {
             told = durable;
@@ -483,7 +483,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    /** Ends the stream, whoever notices first. */
+    /** Idempotent; called from either thread. */
     private void end() {
         lock.lock();
         try {

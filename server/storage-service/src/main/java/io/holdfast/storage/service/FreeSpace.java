@@ -8,14 +8,13 @@ import io.holdfast.chunk.ChunkStore;
  * of what is free</b>. That is, it must leave more than it has taken of that tenth within {@value SlidingDailySum#DAYS} days. See ADR 35.
  */
 public record FreeSpace(long free, long total) {
-    /** A store's disk, without the reserve of its node, or its index. */
+    /** Returns the free space of a store's index, or of its disk without the node's reserve. */
     public static FreeSpace of(ChunkStore.Usage usage, ClientBudget.Kind resource) {
         return resource == ClientBudget.Kind.STORED_BYTES
                 ? new FreeSpace(usage.clientBytes(), usage.diskBytes())
                 : ofIndex(usage.frames(), usage.freeFrames());
     }
 
-    /** An index that has so many entries, and room for so many more. */
     public static FreeSpace ofIndex(long frames, long freeFrames) {
         return new FreeSpace(freeFrames, LongMath.saturatedAdd(frames, freeFrames));
     }
@@ -25,7 +24,7 @@ public record FreeSpace(long free, long total) {
         return Math.clamp(total / 10 - (free - amount), 0, amount);
     }
 
-    /** @param taken what the client has taken of the last tenth lately */
+    /** @param taken how much of the last tenth the client has recently used */
     boolean admits(long amount, long taken) {
         long left = free - amount;
         return left > Math.min(total / 10, taken + inLastTenth(amount));

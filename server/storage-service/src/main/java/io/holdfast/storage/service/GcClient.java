@@ -40,28 +40,26 @@ import java.util.function.Supplier;
 /** The leader's client for a storage's garbage collector. Blocking; thread-safe. */
 public final class GcClient {
 
-    /** Pieces in one verification. */
     public static final int MAX_VERIFIED = 1_000;
 
     private static final Duration CALL = Duration.ofSeconds(30);
     private static final Duration BRIEF = Duration.ofSeconds(5);
     private static final Duration EXPLAIN = Duration.ofMinutes(30);
 
-    /** Of one explanation, all of which the leader has in memory: half a million pieces. */
+    /** Bounds a dry-run report, which the leader holds in memory. Enough for half a million pieces. */
     private static final long MAX_EXPLAINED_BYTES = 64L << 20;
 
     private final CollectorGrpc.CollectorBlockingStub stub;
     private final Supplier<RequestContext> contexts;
 
-    /** A client over a channel of {@code GrpcTls}, which stays the caller's. */
+    /** The caller closes the channel. */
     public GcClient(Channel channel, Supplier<RequestContext> contexts) {
         this.stub = CollectorGrpc.newBlockingStub(channel);
         this.contexts = contexts;
     }
 
-    /** How an order ended; empty while it is in progress. */
+    /** The result of a finished mark or sweep. */
     public record Work(UUID run, String outcome, List<String> reasons, long frames, long bytes) {
-        /** Copies the list. */
         public Work {
             reasons = List.copyOf(reasons);
         }
@@ -79,7 +77,7 @@ public final class GcClient {
         }
     }
 
-    /** What the collector knows; bit i of {@code held} stands for {@code ids.get(i)}. */
+    /** Returns the collector's status; bit i of its {@code held} field stands for {@code ids.get(i)}. */
     public CollectorStatusReply status(List<ChunkId> ids) throws RemoteException {
         CollectorStatusRequest request =
                 CollectorStatusRequest.newBuilder()
@@ -89,17 +87,17 @@ public final class GcClient {
         return call(() -> stub(CALL).collectorStatus(request));
     }
 
-    /** The order of this id that ended last there. */
+    /** Returns the result of the storage's most recently finished mark or sweep. */
     public static Optional<Work> last(CollectorStatusReply status) throws RemoteException {
         return read(() -> Work.of(status.getLast()));
     }
 
-    /** Ends what jobs that are over have open there. */
+    /** Closes the sessions of finished jobs. */
     public void endJobs(Collection<UUID> jobs) throws RemoteException {
         var _ = end(jobs, CALL);
     }
 
-    /** The same of one job, with little patience. Answers the bytes that it has sent; empty from a storage too old to count them. */
+    /** Closes one job's sessions, with a short timeout. Returns the bytes it uploaded; empty from an older release. */
     public Optional<Long> endJob(UUID job) throws RemoteException {
         return end(List.of(job), BRIEF).stream().findFirst();
     }
@@ -113,7 +111,6 @@ public final class GcClient {
         return call(() -> stub(patience).endJobs(request)).getSentList();
     }
 
-    /** The form on the wire. */
     public static List<EndedJob> proto(EndedJobPieces ended) {
         return ended.pieces().entrySet().stream()
                 .map(job ->
@@ -127,7 +124,6 @@ public final class GcClient {
                 .toList();
     }
 
-    /** The form on the wire of {@link EndedJobPieces#revoked}. */
     public static List<RevokedClient> revoked(EndedJobPieces ended) {
         return ended.revoked().entrySet().stream()
                 .map(client ->
@@ -138,7 +134,7 @@ public final class GcClient {
                 .toList();
     }
 
-    /** An order to mark, without context and run. */
+    /** Builds a mark request without its context and run id. */
     public static MarkRequest markOrder(
             GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended) {
         return MarkRequest.newBuilder()
@@ -179,10 +175,10 @@ public final class GcClient {
     }
 
     /**
-     * Has the storage read itself through, or says how far it is.
+     * Starts a verification or polls its progress.
      *
-     * @param pieces at most 1,000 PIECE frames; none: the whole store
-     * @param heals whether what is damaged is put back from the other site
+     * @param pieces at most 1,000 PIECE frames; empty for the whole store
+     * @param repair whether to repair damage from the other site
      */
     public StoreVerifier.Progress verify(UUID run, List<ChunkId> pieces, boolean heals)
             throws RemoteException {
@@ -209,7 +205,7 @@ public final class GcClient {
                         reply.getProblem()));
     }
 
-    /** Asks why every byte stays or goes; the request's context is set here. */
+    /** Streams a dry-run report to {@code lines}. Sets the request's context. */
     public void explain(ExplainRequest.Builder request, Consumer<ExplainReply> lines)
             throws RemoteException {
         ExplainRequest built = request.setContext(contexts.get()).build();

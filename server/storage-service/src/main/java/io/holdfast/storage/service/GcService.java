@@ -82,10 +82,10 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 public final class GcService extends CollectorGrpc.CollectorImplBase implements AutoCloseable {
-    /** The roles to serve this to. */
+    /** The peer roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
-    /** Ids in one request. */
+    /** The maximum number of ids in one request. */
     public static final int MAX_IDS = 100_000;
 
     private static final Logger log = LoggerFactory.getLogger(GcService.class);
@@ -93,7 +93,6 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     private static final Duration CLOSING = Duration.ofSeconds(5);
     private static final int MAX_REASONS = 20;
 
-    /** So often a job reports its progress. */
     private static final Duration REPORT = Duration.ofMillis(400);
 
     private static final int MAX_REMEMBERED = 64;
@@ -109,21 +108,19 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     private @Nullable Running running;
     private @Nullable CollectedWork last;
 
-    /** The newest runs. An order may come both directly and, late, through the grid. */
+    /** Detects duplicates: an order may arrive both directly and, later, through the grid. */
     private final Queue<UUID> begun = EvictingQueue.create(MAX_REMEMBERED);
 
     private boolean markFailed;
     private boolean closed;
 
     /**
-     * What this storage's own node knows.
+     * The site's state according to this storage's own node.
      *
-     * @param settled whether its site is ACTIVE or STANDBY in the epoch of the order
-     * @param role of its site
-     * @param pins what must find everything here, by name
+     * @param settled whether the site is ACTIVE or STANDBY in the order's epoch
+     * @param pins the names of the operations that block deletion
      */
     public record Local(boolean settled, String role, Set<String> pins) {
-        /** Copies the set. */
         public Local {
             pins = Set.copyOf(pins);
         }
@@ -136,12 +133,9 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     }
 
     /**
-     * Serves the collector of {@code store}, which stays the caller's.
+     * The caller closes {@code store} and {@code verifier}.
      *
-     * @param verifier of the same store; it stays the caller's, too
-     * @param sessions of the same store
-     * @param guard the process's epochs
-     * @param local asked for every order, with its epoch
+     * @param localState called with the epoch of each order
      */
     public GcService(
             CollectableStore store,
@@ -165,7 +159,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 
-    // ---- what it knows
+    // ---- Status
 
     @Override
     public void collectorStatus(
@@ -239,7 +233,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 });
     }
 
-    // ---- orders
+    // ---- Mark and sweep
 
     @Override
     public void mark(MarkRequest request, StreamObserver<CollectReply> replies) {
@@ -278,11 +272,11 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     }
 
     /**
-     * Does this store's part of a {@link PoolTaskRequest} that has come through its pool's grid, until that ends or nobody waits for
-     * it. Only nodes announce epochs, so the order must be of the very epoch that is obeyed here.
+     * Runs this store's part of a {@link PoolTaskRequest} from the grid, until it ends or is abandoned. Only nodes may announce
+     * epochs, so the order must have exactly this storage's current epoch.
      *
      * @param self this member's id
-     * @return a {@link JobReport}, as are its reports
+     * @return a serialized {@link JobReport}, like each progress report
      */
     public byte[] job(String self, byte[] order, ComputeGrid.Progress progress) throws IOException {
         PoolTaskRequest request = PoolTaskRequest.parseFrom(order);
@@ -436,7 +430,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 .build();
     }
 
-    /** Runs an order unless it was run before; waits a while for its end. */
+    /** Starts an order unless it was started before, and waits up to {@code timeout} for its result. */
     private CollectReply work(UUID run, TaskKind kind, Work work, Duration patience) {
         Running mine;
         synchronized (this) {
@@ -505,7 +499,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         ended.countDown();
     }
 
-    // ---- whether it is whole
+    // ---- Verification
 
     @Override
     public void verify(VerifyRequest request, StreamObserver<VerifyReply> replies) {
@@ -541,7 +535,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 .build();
     }
 
-    // ---- why
+    // ---- Dry run
 
     @Override
     public void explain(ExplainRequest request, StreamObserver<ExplainReply> replies) {

@@ -22,21 +22,21 @@ final class InFlightCommits {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final int ROUNDS = 64;
 
-    /** The members of a pool ship the same piece at about the same time, and most proofs take less than this. */
+    /** Pool members replicate the same piece at about the same time, and most commits take less than this. */
     private static final long PATIENCE_MILLIS = 500;
 
     private final Map<ChunkId, CountDownLatch> underWay = new ConcurrentHashMap<>();
 
     /**
-     * Makes a piece, or answers what it lacks.
+     * Commits a piece, or returns its missing frames.
      *
-     * @throws io.grpc.StatusRuntimeException UNAVAILABLE while that is in progress
+     * @throws io.grpc.StatusRuntimeException UNAVAILABLE while another commit of it is running
      */
     List<ChunkId> commit(SessionScopedStore store, byte[] pieceFrame) throws IOException {
         return alone(Frame.id(pieceFrame), () -> prove(store, pieceFrame));
     }
 
-    /** Runs a commit, unless another one of that piece goes on. */
+    /** Runs a commit unless another commit of the same piece is still running. */
     <B> B alone(ChunkId piece, StorageService.Call<B> commit) throws IOException {
         CountDownLatch ended = new CountDownLatch(1);
         if (!begin(piece, ended)) {
@@ -68,10 +68,7 @@ final class InFlightCommits {
         }
     }
 
-    /**
-     * A manifest node found damaged here counts as missing from then on, so asking again names it among what the sender
-     * has to give.
-     */
+    /** A damaged manifest node counts as missing once detected, so a retry asks the sender for it. */
     private static List<ChunkId> prove(SessionScopedStore store, byte[] frame) throws IOException {
         String before = "";
         for (int round = 1; ; round++) {
@@ -80,9 +77,9 @@ final class InFlightCommits {
             } catch (StoreException.Corrupt e) {
                 String now = String.valueOf(e.getMessage());
                 if (round == ROUNDS || now.equals(before)) {
-                    throw e; // it is the piece that is wrong, and asking again changes nothing
+                    throw e; // the piece itself is invalid, so retrying cannot help
                 }
-                log.warn("While a backup was proved: {}", now);
+                log.warn("Damage found while verifying a backup: {}", now);
                 before = now;
             }
         }

@@ -28,7 +28,6 @@ final class InventoryHandler {
         replies.setOnCancelHandler(() -> ended = true);
     }
 
-    /** Sends while the caller takes. */
     void pump() {
         try {
             while (!ended && replies.isReady()) {

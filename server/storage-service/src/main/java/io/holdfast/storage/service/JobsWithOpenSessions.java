@@ -10,9 +10,8 @@ import java.util.UUID;
  * garbage collection for all clients. Thread-safe.
  */
 public interface JobsWithOpenSessions {
-    /** Their ids. */
     Set<UUID> jobs();
 
-    /** Ends the sessions of these jobs; their tickets open no more. Answers the bytes that each has sent. */
+    /** Closes the jobs' sessions and rejects their tickets from now on. Returns the bytes that each has uploaded. */
     List<Long> end(Collection<UUID> jobs);
 }

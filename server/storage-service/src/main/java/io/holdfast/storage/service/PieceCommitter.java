@@ -33,7 +33,7 @@ import java.util.function.Predicate;
 
 /** Commits a piece at a storage: alone, or with the other members of its pool ({@link PoolCommitCoordinator}). Thread-safe. */
 final class PieceCommitter {
-    /** Pieces that one question has a member walk. An agent names its last part, and the last backups of its sources. */
+    /** Per request. An agent names only its last partial backup and the last backup of each source. */
     private static final int MOST_WALKED = 8;
 
     private final String self;
@@ -62,7 +62,7 @@ final class PieceCommitter {
         seat = pool;
     }
 
-    /** What a session is opened with: its ticket, with the map that it goes by, or with none. */
+    /** Returns the ticket with the pool map that the session will use, after validating the map. It may be empty. */
     TicketBody routed(TicketBody ticket, Purpose purpose, String map) {
         if (!map.isEmpty()
                 && (purpose != Purpose.REPLICATE && !map.equals(ticket.getPool())
@@ -74,24 +74,23 @@ final class PieceCommitter {
         return ticket.toBuilder().setPool(map).build();
     }
 
-    /** Whether this storage is on its way out of its pool. */
     boolean isLeaving() {
         return seat.pool().stream()
                 .flatMap(pool -> pool.leaving().stream())
                 .anyMatch(member -> member.node().equals(self));
     }
 
-    /** Whether a session counts among a member's writers. A node or storage without a map comes to read. */
+    /** A node or storage that sends no pool map counts as a reader. */
     static boolean writes(Purpose purpose, TicketBody ticket) {
         return purpose == Purpose.BACKUP
                 || purpose == Purpose.REPLICATE && !ticket.getPool().isEmpty();
     }
 
     /**
-     * Ends a new session that would write where it must not, or a client's at a store that has left its pool: that has only a part of each
-     * piece. Afterwards, so that nobody counts no writers while one comes in.
+     * Closes a new session that may not write here, or a restore at a store that has left its pool and has only a part of each
+     * piece. Runs after registration, so that the writer count cannot miss an arriving session.
      *
-     * @param ticket as it was signed: a client need not send its map
+     * @param ticket the signed original, since a client need not send its pool map
      */
     void admit(StorageSessionRegistry.Session session, TicketBody ticket) {
         boolean single = ticket.getPool().isEmpty() && session.ticket.getPool().isEmpty();
@@ -111,7 +110,7 @@ final class PieceCommitter {
         return pool.map().nodes().contains(self) || pool.goal().nodes().contains(self);
     }
 
-    /** @param single whether it will do that this storage knows of no pool */
+    /** @param allowStandalone whether to pass if this storage knows of no pool */
     private void require(Predicate<PoolResource> place, boolean single) {
         if (!seat.pool().map(place::test).orElse(single)) {
             throw RpcErrors.status(
@@ -122,7 +121,7 @@ final class PieceCommitter {
         }
     }
 
-    /** Which of these pieces a backup can build on. In a pool, those of which this member has all that it would be sent. */
+    /** Returns the pieces that a backup can build on. In a pool, this member must have its full share of each. */
     BitSet know(StorageSessionRegistry.Session session, List<ChunkId> pieces, List<String> absent)
             throws IOException {
         BitSet known = session.store.know(pieces);
@@ -143,7 +142,7 @@ final class PieceCommitter {
         return known;
     }
 
-    /** Asked at each step of a walk; so it also ends one that no client waits for any more. */
+    /** Returns a test for the frames that this member owns. A walk calls it at each step, so it also aborts an abandoned walk. */
     private Predicate<ChunkId> share(StorageSessionRegistry.Session session, List<String> absent) {
         if (absent.size() >= PoolMap.MAX_MEMBERS || absent.contains(self)) {
             throw RpcErrors.refused(
@@ -184,7 +183,8 @@ final class PieceCommitter {
             PoolCommitCoordinator commit =
                     new PoolCommitCoordinator(
                             self, seat, session, request, asked -> answer(asked, session, piece));
-            // Each holds the answers of all members while it waits for the slowest.
+            // One per client, because a commit holds all members' replies while it waits for the
+            // slowest.
             StorageService.Call<CommitPieceReply> run =
                     () -> session.budget.exclusively(Exclusive.POOL_COMMIT, commit::run);
             return request.getProveOnly() ? run.answer() : proofs.alone(piece.id(), run);
@@ -203,7 +203,7 @@ final class PieceCommitter {
         return CommitPieceReply.newBuilder().setMissing(WireCodec.bytes(missing)).build();
     }
 
-    /** This member's part of a commit at another one. */
+    /** Performs this member's part of a commit that another member coordinates. */
     ProveShareReply proveShare(ProveShareRequest request) throws IOException {
         PeerIdentity.currentIn(Set.of(PeerIdentity.STORAGE), "the proof of a share");
         PeerIdentity asking = PeerIdentity.current();

@@ -16,12 +16,12 @@ import io.holdfast.transport.wire.WireCodec;
 import java.util.Map;
 import java.util.Set;
 
-/** Checks that a frame to be committed is a PIECE, and for a backup the one that its ticket has ordered. Thread-safe. */
+/** Checks that a frame to be committed is a PIECE, and for a backup that it matches the ticket. Thread-safe. */
 final class PieceTicketCheck {
-    /** Free fields that an agent adds to those that were ordered. */
+    /** The optional catalog fields that an agent may add to the ticket's. */
     private static final Set<String> ADDED = Set.of("job", "files", "root");
 
-    /** Of a PIECE frame: what its agent adds to what was ordered, keys and counts. */
+    /** The allowance in a PIECE frame for the keys and counts that the agent adds. */
     private static final int MAX_ADDED_BYTES = 8192;
 
     private final SecurityAlarmSink alarms;
@@ -30,7 +30,6 @@ final class PieceTicketCheck {
         this.alarms = alarms;
     }
 
-    /** Reads it, or refuses. */
     PieceHeader requireFitting(ByteString frame, StorageSessionRegistry.Session session) {
         boolean backup = session.purpose == Purpose.BACKUP;
         if (backup) {
@@ -43,7 +42,7 @@ final class PieceTicketCheck {
         return piece;
     }
 
-    /** Before anything is parsed: a header says what was ordered, and little more. */
+    /** Runs before parsing: a valid header is little larger than the ticket's fields. */
     private static void requireSmall(int bytes, PieceFields ordered) {
         int most = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
         if (bytes > most) {
@@ -56,7 +55,7 @@ final class PieceTicketCheck {
         }
     }
 
-    /** Nobody commits in another's name: a piece says of itself what its ticket says. */
+    /** Prevents a client from committing in another's name. */
     private void requireOrdered(PieceHeader piece, StorageSessionRegistry.Session session) {
         TicketBody ticket = session.ticket;
         PieceFields fields = ticket.getFields();
@@ -98,7 +97,7 @@ final class PieceTicketCheck {
                         .equals(piece.record().piece());
     }
 
-    /** Beside what was ordered there may be what only the agent knows. A lock, for one, is not its to set. */
+    /** The agent may add only fields that it alone knows. It may not set a retention lock, for example. */
     private static boolean isOrdered(Map<String, String> optional, Map<String, String> ordered) {
         return optional.entrySet().containsAll(ordered.entrySet())
                 && optional.keySet().stream()

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** A storage's current assignment to a pool, from its node's cluster state. */
 public interface PoolAssignment {
-    /** Of a storage that never has one. */
+    /** For a storage that is never in a pool. */
     PoolAssignment NONE =
             new PoolAssignment() {
                 @Override
@@ -21,9 +21,9 @@ public interface PoolAssignment {
                 }
             };
 
-    /** The pool that it is a member of, or that has its address as a name. */
+    /** Returns the pool that this storage belongs to, or that is named after its address. */
     Optional<PoolResource> pool();
 
-    /** Another member, in this storage's name. */
+    /** Returns a client for another member, authenticated as this storage. */
     StorageClient dial(PoolMap.Member member);
 }

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 final class PoolCommitCoordinator {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
 
-    /** This member's own part. */
+    /** Handles a share request on this member, without an RPC. */
     interface Own {
         ProveShareReply answer(ProveShareRequest request) throws IOException;
     }
@@ -78,7 +78,8 @@ final class PoolCommitCoordinator {
         List<ChunkId> missing = prove();
         boolean whole = missing.isEmpty() && !request.getProveOnly();
         if (whole && silent.isEmpty()) {
-            // A sender can hold up one proof, and meanwhile have another member's share swept.
+            // Check that all sessions are still open: a sender could stall one member while
+            // another's share is swept.
             var _ = ask(question.toBuilder().setStay(true).build());
         }
         if (whole && silent.isEmpty()) {
@@ -137,7 +138,7 @@ final class PoolCommitCoordinator {
         return answers;
     }
 
-    /** Asks the others while it answers itself; notes who is silent. */
+    /** Sends the request to the other members while handling it locally, and records those that fail to respond. */
     private List<ProveShareReply> ask(ProveShareRequest asked) throws IOException {
         List<String> others = members.stream().filter(node -> !node.equals(self)).toList();
         FutureTask<PoolResponses<ProveShareReply>> theirs =
@@ -163,7 +164,7 @@ final class PoolCommitCoordinator {
         }
     }
 
-    /** Only members of the pool that this storage's own cluster state has: the sender's map may be old, or forged. */
+    /** Contacts only members in this storage's own cluster state, since the sender's map may be stale or forged. */
     private ProveShareReply ask(String node, ProveShareRequest asked) throws RemoteException {
         PoolMap.Member member =
                 seat.pool()
@@ -175,7 +176,7 @@ final class PoolCommitCoordinator {
                 .proveShare(asked.toBuilder().setSession(request.getMembersOrThrow(node)).build());
     }
 
-    /** A member's own words may name its folders, so the sender hears of their kind alone. */
+    /** A member's message may reveal its folders, so the sender gets only the error code. */
     private void failed(String node, RemoteException why) {
         log.warn("Storage {} has not done its part of a commit: {}", node, why.getMessage());
         if (why instanceof RemoteException.Refused refused && !PoolSession.isGone(why)) {

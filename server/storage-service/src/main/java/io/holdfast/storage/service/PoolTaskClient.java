@@ -37,7 +37,7 @@ public final class PoolTaskClient {
     private @Nullable Channel master;
     private Map<String, JobReport> jobs = Map.of();
 
-    /** @param members that get a job, by the map in the cluster state; none for a store that stands alone */
+    /** @param members the pool members according to the cluster state; empty for a standalone store */
     public PoolTaskClient(
             List<PoolMap.Member> members,
             Function<Endpoint, Channel> channels,
@@ -47,7 +47,11 @@ public final class PoolTaskClient {
         this.contexts = contexts;
     }
 
-    /** Begins a verification, or asks how far it is. As {@link GcClient#verify}. @return this */
+    /**
+     * Starts or polls a verification, like {@link GcClient#verify}.
+     *
+     * @return this
+     */
     public PoolTaskClient verify(UUID run, List<ChunkId> pieces, boolean heals) {
         VerifyRequest.Builder order =
                 VerifyRequest.newBuilder().setPieces(WireCodec.bytes(pieces)).setHeals(heals);
@@ -86,7 +90,7 @@ public final class PoolTaskClient {
                             .run(request)
                             .getJobsMap();
         } catch (StatusRuntimeException e) {
-            jobs = Map.of(); // asked directly, each store gives its own reason
+            jobs = Map.of(); // the caller then asks each store directly and gets its own error
         }
     }
 
@@ -97,12 +101,12 @@ public final class PoolTaskClient {
                 .map(member -> jobs.get(member.node()));
     }
 
-    /** Whether a store was last seen to have its job. */
+    /** Whether the last poll reported a job at this store. */
     public boolean runsAt(Endpoint store) {
         return report(store).isPresent();
     }
 
-    /** How far a store's verification is; empty when the grid does not tell. */
+    /** Returns empty if the grid has no report for the store. */
     public Optional<StoreVerifier.Progress> verified(Endpoint store) throws RemoteException {
         Optional<JobReport> report = report(store).filter(JobReport::hasVerify);
         return report.isEmpty()
@@ -110,7 +114,7 @@ public final class PoolTaskClient {
                 : Optional.of(GcClient.progress(report.get().getVerify()));
     }
 
-    /** Waits for the end of a store's mark or sweep. @return empty when the grid has lost sight of it */
+    /** Waits for the end of a store's mark or sweep. @return empty if the grid no longer reports the job */
     public Optional<GcClient.Work> collected(Endpoint store) throws RemoteException {
         while (!Thread.currentThread().isInterrupted()) {
             synchronized (this) {
@@ -121,7 +125,7 @@ public final class PoolTaskClient {
                 if (!report.get().getCollect().getUnderWay()) {
                     return GcClient.work(report.get().getCollect());
                 }
-                // Without the order: a member that has restarted must not begin it again.
+                // Poll without the order, so that a restarted member does not run it again.
                 ask(asking);
             }
         }

@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
  * member judges the order as if the leader had given it directly ({@link GcService#job}). Thread-safe.
  */
 public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
-    /** The roles to serve this to. */
+    /** The peer roles that may call this service. */
     public static final Set<String> ROLES = GcService.ROLES;
 
-    /** How long an answer waits for the task's end. */
+    /** How long a call waits for the task to finish. */
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
-    /** A task is given up when nobody has asked for it for so long. */
+    /** A task that is not polled for this long is cancelled. */
     private static final Duration LEASE = Duration.ofSeconds(15);
 
     private static final int MAX_TASKS = 16;
@@ -49,7 +49,6 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
     private final RequestContextCheck check;
     private final Map<UUID, Asked> tasks = new HashMap<>();
 
-    /** Serves a grid, which stays the caller's. */
     public PoolTaskService(Grid grid, RequestContextCheck check) {
         this.grid = grid;
         this.check = check;
@@ -97,7 +96,7 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
         if (kind == null) {
             throw RpcErrors.refused("This storage runs no such task", "Ask each member itself");
         }
-        // Those that have ended stay for their lease, unless the room is needed.
+        // Finished tasks stay until they time out, unless their slots are needed.
         if (tasks.size() >= MAX_TASKS) {
             tasks.values().removeIf(one -> one.task().hasEnded());
         }

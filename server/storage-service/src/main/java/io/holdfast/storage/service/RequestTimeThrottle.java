@@ -15,16 +15,16 @@ import java.util.function.LongConsumer;
  * storage walk millions of nodes. Such a client is named by an alarm, and slowed only while other clients have sessions. It is never
  * refused, since a very large honest client would then have no backup.
  *
- * @param pause returns after so many nanoseconds
+ * @param pause sleeps for the given nanoseconds
  */
 record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarmSink alarms, LongConsumer pause) {
     /** The most that one call is charged: an honest manifest may take an hour to walk, but not repeatedly. */
     private static final long LONGEST_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Below an agent's time-out. */
+    /** Must stay below an agent's call timeout. */
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** What a byte of a backup earns, for the lookups that come with it: a second for 100 MB. */
+    /** The server time credited per uploaded byte, to cover its lookups: one second per 100 MB. */
     static final long NANOS_PER_BYTE = 10;
 
     <B> B charged(PeerIdentity peer, StorageService.Call<B> call) throws IOException {
@@ -55,7 +55,7 @@ record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarmSink alarms, Long
         } finally {
             long took = budgets.now() - began;
             long refilled = Math.max(0, usedBefore - budget.used(Kind.SERVER_TIME));
-            // What came back during a long call is taken again, or such calls would cost nothing.
+            // Also charge what refilled during a long call, or such calls would cost nothing.
             budget.charge(
                     Kind.SERVER_TIME,
                     took <= LONGEST_CALL_NANOS ? took : LONGEST_CALL_NANOS + refilled);

@@ -21,26 +21,25 @@ import org.jspecify.annotations.Nullable;
 
 /** A view of a store, restricted to what one session may access. Thread-safe. */
 interface SessionScopedStore {
-    /** Which of these pieces the session knows from now on; see {@link ClientVisibleFrames#add}. */
+    /** Makes pieces visible to the session and returns the usable ones; see {@link ClientVisibleFrames#addPieces}. */
     BitSet know(List<ChunkId> pieces) throws IOException;
 
-    /** Which of these the session lacks. */
+    /** Returns the frames that are absent or not visible to the session. */
     BitSet missing(List<ChunkId> ids) throws IOException;
 
-    /** Takes a DATA or NODE frame, not durable yet. */
+    /** Appends a DATA or NODE frame without syncing. */
     void append(byte[] frame, int offset, int length) throws IOException;
 
-    /** Makes a piece, or answers what it lacks. */
+    /** Commits a piece, or returns its missing frames. */
     List<ChunkId> commit(byte[] pieceFrame) throws IOException;
 
-    /** A whole frame. */
     byte[] read(ChunkId id) throws IOException;
 
-    /** In a pool: this member's part of the proof of a piece. */
+    /** Verifies that this pool member has its share of a piece. */
     PoolShareVerifier.Answer prove(ChunkId root, PoolShareVerifier.Request question)
             throws IOException;
 
-    /** In a pool: appends and syncs a PIECE frame that all members have proved. */
+    /** Appends and syncs a PIECE frame after all pool members have verified their shares. */
     void keep(byte[] pieceFrame) throws IOException;
 
     /** Whether a frame that the session has is one that every member of a pool keeps. */
@@ -51,10 +50,10 @@ interface SessionScopedStore {
         return 0;
     }
 
-    /** Forgets all, since its session has ended: a stream that stays open must not keep that memory. */
+    /** Frees the state of an ended session, which a stream that stays open would otherwise retain. */
     default void forget(UUID session) {}
 
-    /** Says what will be read next. */
+    /** Hints which frames will be read next. */
     default void ahead(Collection<ChunkId> ids) throws IOException {}
 
     private static boolean isShared(ClientVisibleFrames.Frames frames, ChunkId id) {
@@ -62,7 +61,7 @@ interface SessionScopedStore {
         return number >= 0 && frames.kind(number) != FrameKind.DATA;
     }
 
-    /** For a node: everything that the store holds. */
+    /** Returns a view of the whole store, for nodes. */
     static SessionScopedStore whole(ChunkStore store, UUID session) {
         return new SessionScopedStore() {
             @Override
@@ -114,11 +113,10 @@ interface SessionScopedStore {
     }
 
     /**
-     * For a restore: what it reads, whoever has backed it up.
+     * Returns a view of the ticket's pieces, whichever client made them.
      *
-     * @param pieces that its ticket names
-     * @param content false where their manifests are enough
-     * @param budget pays for what the store fetches for it, and keeps
+     * @param allowData false to expose only manifests
+     * @param budget pays for frames that read repair stores
      */
     static SessionScopedStore reading(
             ChunkStore store,
@@ -137,11 +135,9 @@ interface SessionScopedStore {
     }
 
     /**
-     * For a backup: what it sent, and what the client's own pieces reach. It reads no content.
+     * Returns a view of the session's uploads and the client's own pieces. File content cannot be read.
      *
-     * @param client whose session this is
-     * @param pieces that its ticket names. Agents have told the cluster of them, so each is looked at, whose
-     *     it is
+     * @param pieces from the ticket; agents reported them, so the owner of each is checked
      */
     static SessionScopedStore writing(
             ChunkStore store,
@@ -160,9 +156,9 @@ interface SessionScopedStore {
                 pool);
     }
 
-    /** A client's view. Its pieces are looked at when the first question comes. */
+    /** A client's view. Its pieces are checked on first use. */
     final class OfClient implements SessionScopedStore {
-        /** So many frames that a member lacks are fetched with one question. */
+        /** The maximum number of missing frames fetched in one request. */
         private static final int AHEAD = 32;
 
         private final ClientVisibleFrames.Frames frames;
@@ -188,7 +184,7 @@ interface SessionScopedStore {
             this.content = content;
         }
 
-        /** Ends a walk with its session: nobody weighs what it would go on pinning. */
+        /** Aborts a walk when its session ends, since further pins would not be charged to any budget. */
         private final class WhileOpen extends ClientVisibleFrames.ForwardingFrames {
             WhileOpen(ClientVisibleFrames.Frames lent) {
                 super(lent);

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A sum over a sliding window of days. Times are nanoseconds since 1970. Not thread-safe. */
 final class SlidingDailySum {
-    /** Deleting a flood takes nine days, and noticing it takes some more. */
+    /** Covers the nine days it takes to delete a flood of data, plus time to notice it. */
     static final int DAYS = 14;
 
     private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
@@ -20,13 +20,13 @@ final class SlidingDailySum {
         this.todayBegan = now;
     }
 
-    /** From what {@link #saved} has returned; further numbers are ignored. */
+    /** Restores a {@link #snapshot}; extra elements are ignored. */
     SlidingDailySum(long now, long[] saved) {
         this(Math.min(now, saved[0]));
         System.arraycopy(saved, 1, days, 0, DAYS);
     }
 
-    /** When today began, then the count of each day. */
+    /** Returns the start of the current day, followed by the daily counts. */
     long[] saved() {
         return Longs.concat(new long[] {todayBegan}, days);
     }
@@ -37,7 +37,7 @@ final class SlidingDailySum {
         days[0] += amount;
     }
 
-    /** The sum of the newest days, today among them. */
+    /** Sums the last {@code dayCount} days, including today. */
     long sum(long now, int newest) {
         advance(now);
         return Arrays.stream(days, 0, newest).sum();

@@ -10,15 +10,15 @@ import java.util.concurrent.TimeUnit;
 /**
  * A storage service's limit for each resource {@link Kind}.
  *
- * @param streams backups that the leader may run here at once
- * @param sessions open sessions; one more is answered UNAVAILABLE
- * @param sessionIdle after which an unused session is closed and its pins go
- * @param putStreams streams of frames at once that need no grant, each with one request of up to 8 MiB in memory
- * @param readStreams streams of reads at once
- * @param calls that are no streams at once
- * @param unsyncedBytes written and not yet acknowledged; more frames wait
- * @param memoryBytes of heap, for what sessions know of the store
- * @param clients how many it takes to use all of a resource: each may have that part
+ * @param streams concurrent backups that the leader may run here
+ * @param sessions open sessions; further ones get UNAVAILABLE
+ * @param sessionIdle the time after which an unused session is closed and its pins are released
+ * @param putStreams concurrent uploads without grants, each with up to 8 MiB in memory
+ * @param readStreams concurrent read streams
+ * @param calls concurrent unary calls
+ * @param unsyncedBytes written but unacknowledged bytes; further frames wait
+ * @param memoryBytes heap for the sessions' sets of visible frames
+ * @param clients one client may use {@code 1 / clients} of each resource
  */
 public record StorageLimits(
         int streams,
@@ -30,7 +30,7 @@ public record StorageLimits(
         long unsyncedBytes,
         long memoryBytes,
         int clients) {
-    /** A stream's connection, session and job, and its part of the {@link #grantBytes}. */
+    /** Covers a stream's connection, session and job, and its share of {@link #grantBytes}. */
     private static final long HEAP_BYTES_PER_STREAM = 4_000_000;
 
     private static final int STREAMS_PER_CORE = 256;
@@ -38,13 +38,13 @@ public record StorageLimits(
     /** The most sessions and calls of one client, however large the storage is. */
     private static final int MAX_PER_CLIENT = 64;
 
-    /** For the heap and the cores of this process. */
+    /** Sized for the heap and cores of this process. */
     public static final StorageLimits DEFAULT = of(OptionalInt.empty(), Duration.ofMinutes(30));
 
     /** The server time that a client may use in one go. */
     private static final long BURST_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** @param configured its streams; empty for as many as the heap and the cores of this process take */
+    /** @param configuredStreams empty to derive the number from the heap and cores */
     public static StorageLimits of(OptionalInt configured, Duration sessionIdle) {
         long heap = Runtime.getRuntime().maxMemory();
         int fitting = streamsFor(heap, Runtime.getRuntime().availableProcessors());
@@ -68,7 +68,7 @@ public record StorageLimits(
         return Math.clamp(heapBytes / HEAP_BYTES_PER_STREAM, 16, cores * STREAMS_PER_CORE);
     }
 
-    /** Of all requests that are on their way with a grant. */
+    /** Returns the limit on the total size of outstanding upload grants. */
     int grantBytes() {
         return Math.clamp(memoryBytes / 2, 2 * WireCodec.MAX_MESSAGE_BYTES, Integer.MAX_VALUE);
     }

@@ -90,10 +90,10 @@ import java.util.function.Supplier;
  * <tr><td>ProveShare</td><td>storage of the same pool</td><td>served; refused when it is to keep</td></tr>
  * </table>
  *
- * Whose higher epoch is obeyed: {@link RequestContextCheck}. What each client may take: {@link ClientBudget}.
+ * See {@link RequestContextCheck} for who may raise the epoch, and {@link ClientBudget} for per-client limits.
  */
 public final class StorageService implements BindableService, JobsWithOpenSessions, AutoCloseable {
-    /** The roles to serve this to. */
+    /** The peer roles that may call this service. */
     public static final Set<String> ROLES =
             Set.of(
                     PeerIdentity.AGENT,
@@ -108,7 +108,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
     static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
-    /** Calls that are worked on at once. Others wait: a refusal would make a backup leave this member of its pool out. */
+    /** Further calls wait, because a refusal would make a backup exclude this member from its pool session. */
     private static final int MAX_ANSWERING = 256;
 
     private final ChunkStore store;
@@ -131,11 +131,10 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private volatile Runnable save = () -> {};
 
     /**
-     * Serves {@code store}, which stays the caller's.
+     * The caller closes {@code store}.
      *
-     * @param guard the process's epochs
-     * @param tls the certificate that this is served with; tickets name it
-     * @param deviceIps at any time, the IPs of the devices that this storage owns
+     * @param tls this service's certificate, which tickets name
+     * @param deviceIps supplies the current IPs of this storage's devices
      */
     public StorageService(
             ChunkStore store,
@@ -148,8 +147,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     }
 
     /**
-     * Serves a rehearsal's view of a store: the same, for tokens of namespace DRILL, and tickets that the
-     * sandbox has signed.
+     * Serves a rehearsal's view of a store, accepting epochs of namespace DRILL and tickets signed by the sandbox.
      *
      * @param guard the sandbox's own epochs
      */
@@ -236,7 +234,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         save = sent::save;
     }
 
-    /** Adds up what was sent, and keeps it; a thread of this service does so by itself. */
+    /** Refreshes and saves the upload totals. Runs every minute. */
     void count() {
         budgets.recount();
         save.run();
@@ -260,12 +258,12 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         return sessions.endJobs(jobs);
     }
 
-    /** Sets the source of this storage's pool assignment. Call before serving. */
+    /** Call before serving. */
     public void joins(PoolAssignment seat) {
         commits.joins(seat);
     }
 
-    /** How many sessions may commit as a member's: a pool lets none go that has some. */
+    /** Counts the sessions that may still commit here. A member cannot leave its pool while it has any. */
     public int writers() {
         if (commits.isLeaving()) {
             sessions.endAbandonedReplications();
@@ -273,22 +271,21 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         return sessions.count(session -> PieceCommitter.writes(session.purpose, session.ticket));
     }
 
-    /** What each client may take of this storage. What is fetched for a client counts, too. */
+    /** Returns the per-client budgets, which also cover frames fetched on a client's behalf. */
     public ClientBudgets budgets() {
         return budgets;
     }
 
-    /** Open sessions now. */
     public int openSessions() {
         return sessions.size();
     }
 
-    /** Ends sessions that were idle for too long; a thread of this service does so by itself. */
+    /** Closes idle sessions now, instead of at the next periodic check. */
     void expireSessions() {
         sessions.expire();
     }
 
-    /** The generated service, but for Put, whose frames go from the socket into a pooled buffer. */
+    /** Binds the generated methods, replacing Put with one that reads frames into pooled buffers. */
     @Override
     public ServerServiceDefinition bindService() {
         ServerServiceDefinition generated = new Unary().bindService();
@@ -322,7 +319,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         B answer() throws IOException;
     }
 
-    /** {@link #answer}, in one of the calls that the peer may have in progress. */
+    /** Like {@link #respond}, within the peer's and the service's call limits. */
     private <B> void bounded(StreamObserver<B> replies, Call<B> call) {
         answer(
                 replies,
@@ -405,7 +402,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
             bounded(replies, () -> commits.commit(request));
         }
 
-        /** Takes none of the calls: the member that asks has taken one of its own, and might wait for a call that waits for it. */
+        /** Exempt from the call limits: the coordinator already holds a slot, so two members could deadlock. */
         @Override
         public void proveShare(ProveShareRequest request, StreamObserver<ProveShareReply> replies) {
             answer(replies, () -> commits.proveShare(request));
@@ -506,7 +503,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private SessionScopedStore begin(UUID session, Purpose purpose, TicketBody ticket) {
         store.begin(session);
         List<ChunkId> pieces = WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES);
-        // Also without a map: who restores so is given the chunks of the other members by this one.
+        // Also without a pool map: this member then fetches the other members' chunks for a
+        // restore.
         boolean pooled = !ticket.getPool().isEmpty() || store.pooling().isPooled();
         if (purpose == Purpose.REPLICATE) {
             return pieces.isEmpty()
@@ -546,7 +544,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                         // Each member of a pool serves its device; the ticket must name the same
                         // map.
                         requireDevice(request, request.getPool().isEmpty());
-                        // Before the context: the epoch in a good ticket is a node's.
+                        // Before the context check, because a valid ticket carries an epoch signed
+                        // by a node.
                         yield tickets.admit(
                                 request.getTicket(),
                                 peer,

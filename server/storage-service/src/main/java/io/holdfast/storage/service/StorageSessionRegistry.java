@@ -34,20 +34,19 @@ import org.slf4j.LoggerFactory;
 
 /** The open sessions of a storage, and what their jobs have sent. Thread-safe. */
 final class StorageSessionRegistry {
-    /** One session; {@link #close} ends one use of it. */
+    /** A peer's session with this storage. */
     static final class Session {
         final UUID id = UUID.randomUUID();
         final PeerIdentity peer;
         final Purpose purpose;
         final UUID operation;
 
-        /** What a node has signed for it: which pieces it may see, what it may send and commit. */
+        /** Signed by a node; defines what the session may read, upload and commit. */
         final TicketBody ticket;
 
         /** The store, as far as this session may use it. */
         final SessionScopedStore store;
 
-        /** Whether its uploads need {@link UploadGrants}. */
         final boolean asksFirst;
 
         private final Spent spent;
@@ -84,11 +83,11 @@ final class StorageSessionRegistry {
         }
 
         /**
-         * Counts what is sent against the job's quota.
+         * Charges an upload to the job's quota.
          *
-         * @param bytes what the frames count for
-         * @param frameBytes how long they are
-         * @throws io.grpc.StatusRuntimeException REFUSED for more than it may
+         * @param bytes the amount charged
+         * @param frameBytes the actual size of the frames
+         * @throws io.grpc.StatusRuntimeException REFUSED if the quota is exceeded
          */
         void send(long bytes, long frameBytes) {
             if (purpose != Purpose.BACKUP) {
@@ -107,10 +106,9 @@ final class StorageSessionRegistry {
         }
 
         /**
-         * Counts a commit that is asked for. Each costs the other site a round trip of its own, and everybody's data
-         * waits behind it.
+         * Rate-limits commits, because each costs a round trip to the other site and delays all replication.
          *
-         * @throws io.grpc.StatusRuntimeException REFUSED for too many
+         * @throws io.grpc.StatusRuntimeException REFUSED if the rate is exceeded
          */
         void commit(long now) {
             long each =
@@ -125,7 +123,7 @@ final class StorageSessionRegistry {
             }
         }
 
-        /** Answers a question that may read millions of nodes; a client has one such in progress. */
+        /** Runs a call that may read millions of nodes, one at a time per client. */
         <B> B walk(StorageService.Call<B> question) throws IOException {
             return budget.exclusively(Exclusive.WALK, question);
         }
@@ -136,7 +134,7 @@ final class StorageSessionRegistry {
         }
     }
 
-    /** What the sessions of one job have used up together: a ticket opens as many as its agent likes. */
+    /** The combined usage of a job's sessions, since one ticket can open many. */
     private static final class Spent {
         final UUID job;
         final long since;
@@ -147,7 +145,7 @@ final class StorageSessionRegistry {
         volatile long lastUse;
         volatile boolean over;
 
-        /** Not the same as over: its agent can keep it open, so what it has used stays remembered. */
+        /** Unlike an ended job, a banned one can be kept open by its agent, so its usage is still remembered. */
         volatile boolean barred;
 
         Spent(UUID job, long now) {
@@ -183,13 +181,15 @@ final class StorageSessionRegistry {
         }
     }
 
-    /** Begins a session at the store. */
+    /** Creates a new session's view of the store. */
     interface Opening {
-        /** What the session may use of the store. */
         SessionScopedStore open(UUID session, Purpose purpose, TicketBody ticket);
     }
 
-    /** An agent commits its piece, and every ten minutes what it has sent so far; after a restart it begins anew. */
+    /**
+     * The commits allowed on top of the rate. An agent commits at the end and every ten minutes, and starts over after a
+     * restart.
+     */
     static final int FEW_COMMITS = 20;
 
     private static final long CHECKPOINT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -198,27 +198,27 @@ final class StorageSessionRegistry {
     /** Backups that send without grants, which saves a round trip for each request. The other write streams are for replication and older agents. */
     static final int UNASKED_BACKUPS = 12;
 
-    /** An agent opens one for a job, and another one when the storage was out of reach. */
+    /** An agent normally opens one per job, and another after each lost connection. */
     static final int MAX_OPENED = 1_000;
 
     /**
-     * How long a session to replicate lasts: deletion waits for its end, and it has no job whose end would be its own. The
-     * other site's storage begins anew every few minutes.
+     * Garbage collection waits for open sessions, and no job ends a replication session. The other site opens a new one every
+     * few minutes.
      */
     private static final long REPLICATES_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** How long it is remembered what a job has used: until its ticket has ended. */
+    /** A job's usage is remembered until its ticket has expired. */
     private static final long REMEMBERED_NANOS = JobTickets.LIFE.plusHours(1).toNanos();
 
-    /** The same of a job that has sent something and is not over: its agent can keep it open, and be given a new ticket. */
+    /** For unfinished jobs that have uploaded data: an agent can keep a job open and get new tickets. */
     private static final long OPEN_REMEMBERED_NANOS = TimeUnit.DAYS.toNanos(400);
 
-    /** So many sessions of a client go on whatever memory they take: a backup, and a restore beside it. */
+    /** A client keeps this many sessions regardless of their memory: one backup and one restore. */
     private static final int ALWAYS_KEPT = 2;
 
-    /** A session is light while it takes less than this part of its client's memory. */
+    /** A session below this fraction of its client's memory budget is neither charged nor evicted. */
     private static final int LIGHT = 256;
 
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
@@ -235,17 +235,16 @@ final class StorageSessionRegistry {
 
     final ClientBudgets budgets;
 
-    /** Sessions that ended lately. */
     private final Map<UUID, Ended> ended = new ConcurrentHashMap<>();
 
     /**
-     * A session that is over.
+     * An ended session whose pins may need releasing again.
      *
-     * @param uses calls that were in progress at its end, and may be still
-     * @param rounds in which it is released again, once these have ended
+     * @param uses its calls that are still running
+     * @param rounds the expiry rounds left once those have finished
      */
     private record Ended(AtomicInteger uses, int rounds) {
-        /** What is left of it after a round; null for nothing. */
+        /** Returns the state after one expiry round, or null when done. */
         @Nullable Ended next() {
             if (uses.get() > 0) {
                 return new Ended(uses, RELEASES);
@@ -254,7 +253,6 @@ final class StorageSessionRegistry {
         }
     }
 
-    /** With none open. */
     StorageSessionRegistry(
             ClientBudgets budgets,
             long idleNanos,
@@ -270,7 +268,7 @@ final class StorageSessionRegistry {
         this.release = release;
     }
 
-    /** Opens one; the same operation of the same peer gets the same one again. */
+    /** Opens a session. A retry of the same operation by the same peer returns the existing one. */
     synchronized Session open(
             PeerIdentity peer, Purpose purpose, UUID operation, TicketBody ticket, boolean canAsk) {
         if (!operation.equals(NO_OPERATION)) {
@@ -333,7 +331,7 @@ final class StorageSessionRegistry {
         return session;
     }
 
-    /** An honest agent has one session for a job, and leaves one behind when it is cut off. */
+    /** A correct agent has one session per job, and leaves one behind per lost connection. */
     private void tellOfHoarding(PeerIdentity peer, Spent job) {
         long held = open.values().stream().filter(session -> session.spent == job).count();
         if (held >= budgets.limits.perClient(Kind.SESSIONS)) {
@@ -350,7 +348,7 @@ final class StorageSessionRegistry {
         return spent;
     }
 
-    /** What each job has used up, of those that have sent something or are ended. */
+    /** Returns the usage of the jobs that have uploaded data, ended or been banned. */
     Map<UUID, long[]> saved() {
         return jobs.values().stream()
                 .filter(job -> job.over || job.barred || job.bytes.get() > 0)
@@ -366,7 +364,7 @@ final class StorageSessionRegistry {
                                         }));
     }
 
-    /** Takes in what was {@link #saved}; before the first session. */
+    /** Loads one entry of a {@link #snapshot}. Call before the first session opens. */
     void restore(UUID job, long[] saved) {
         Spent spent = spent(job);
         spent.bytes.set(saved[0]);
@@ -375,7 +373,7 @@ final class StorageSessionRegistry {
         spent.barred = saved[3] != 0;
     }
 
-    /** The jobs of all sessions but those of nodes. */
+    /** Returns the jobs with an open backup or restore session. */
     Set<UUID> jobs() {
         return open.values().stream()
                 .filter(session -> session.purpose != Purpose.REPLICATE)
@@ -384,9 +382,9 @@ final class StorageSessionRegistry {
     }
 
     /**
-     * Ends what these jobs have open, and lets them open no more, also where they have opened none yet.
+     * Closes the jobs' sessions and refuses new ones, even for jobs not seen yet.
      *
-     * @return the bytes that each has sent
+     * @return the bytes that each has uploaded
      */
     synchronized List<Long> endJobs(Collection<UUID> over) {
         for (UUID job : over) {
@@ -397,9 +395,9 @@ final class StorageSessionRegistry {
     }
 
     /**
-     * Ends all sessions of a job whose agent has sent what is no frame, and lets it open no more.
+     * Closes all sessions of a job that has sent invalid data, and refuses new ones.
      *
-     * @return the job
+     * @return the job's id
      */
     synchronized UUID bar(Session session) {
         session.spent.barred = true;
@@ -450,8 +448,8 @@ final class StorageSessionRegistry {
     }
 
     /**
-     * Charges a session's budget with the memory that it has taken since. A client chooses its pieces, and how many sessions walk
-     * them; so beyond its budget some are ended: first those that nobody uses, then the youngest. Never a light one.
+     * Charges a session's memory growth. A client controls its pieces and how many sessions walk them, so over budget its
+     * charged sessions are evicted: idle ones first, then the youngest.
      */
     void weigh(Session grown) {
         ClientBudget budget = grown.budget;
@@ -494,7 +492,7 @@ final class StorageSessionRegistry {
                 null);
     }
 
-    /** Ends one, when it is there and the peer's. */
+    /** Does nothing unless the session is open and belongs to the peer. */
     void close(UUID id, PeerIdentity peer) {
         Session session = open.get(id);
         if (session != null && session.peer.equals(peer)) {
@@ -503,8 +501,8 @@ final class StorageSessionRegistry {
     }
 
     /**
-     * Ends those that nobody has used for too long, or that replicate for too long. Releases those that ended lately once more: a
-     * call that was in progress at their end may have pinned something since, however long it goes on.
+     * Closes idle sessions and old replication sessions. Also releases the pins of recently ended ones again, since a call
+     * still running may have added some.
      */
     void expire() {
         for (UUID id : List.copyOf(ended.keySet())) {
@@ -532,12 +530,11 @@ final class StorageSessionRegistry {
                                                 : OPEN_REMEMBERED_NANOS));
     }
 
-    /** Ends all. */
     void closeAll() {
         List.copyOf(open.values()).forEach(this::end);
     }
 
-    /** A shipper that was stopped or cut off leaves its session behind. One that still runs opens another. */
+    /** A stopped or disconnected replicator leaves its session behind; a live one just opens another. */
     void endAbandonedReplications() {
         for (Session session : open.values()) {
             if (session.purpose == Purpose.REPLICATE

@@ -27,7 +27,6 @@ final class UploadGrants {
         turnOf(client).release();
     }
 
-    /** Requests that wait for memory now. */
     int waiting() {
         return bytes.getQueueLength();
     }
