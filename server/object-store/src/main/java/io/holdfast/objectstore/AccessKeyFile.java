@@ -34,14 +34,14 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
     private static final Pattern JSON_FIELD =
             Pattern.compile("\"(\\w+)\"\\s*:\\s*\"([^\"\\\\]*)\"");
 
-    /** @param name its letters alone, in lower case */
+    /** @param name normalized to lower-case letters only */
     private record Field(String name, String value) {
         Field {
             name = Letters.lower(name).replaceAll("[^a-z]", "");
         }
     }
 
-    /** The file gives no key. The message quotes nothing of it. */
+    /** The file has no usable key. The message never quotes its content. */
     static final class Unreadable extends RuntimeException {
         private Unreadable(Path file, String why) {
             super("the access key cannot be read from " + file + ": " + why);
@@ -56,7 +56,7 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
         } catch (IOException e) {
             throw new Unreadable(file, S3ErrorMessages.of(e));
         }
-        // Other tools' names count only in a file without those of AWS.
+        // Field names of other tools are accepted only if the file has no AWS names.
         boolean aws = value(fields, "awsaccesskeyid") != null;
         String id = value(fields, aws ? "awsaccesskeyid" : "accesskeyid|accesskey|keyid");
         String secret = value(fields, aws ? "awssecretaccesskey" : "secretaccesskey|secretkey");

@@ -11,7 +11,7 @@ import software.amazon.awssdk.core.SdkSystemSetting;
 final class AmbientCredentials {
     private AmbientCredentials() {}
 
-    /** A web identity stands alone: when STS refuses it, the default chain would silently go on to the machine's role. */
+    /** A web identity gets no fallback: if STS refused it, the default chain would silently use the machine's role. */
     static AwsCredentialsProvider provider() {
         return usesWebIdentity()
                 ? WebIdentityTokenFileCredentialsProvider.create()

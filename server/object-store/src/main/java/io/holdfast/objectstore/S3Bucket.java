@@ -36,7 +36,7 @@ import software.amazon.awssdk.services.s3.model.ObjectLockRetentionMode;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.Md5Utils;
 
-/** A {@link Bucket} by the S3 protocol. An object above {@link #PART_BYTES} goes in parts, four side by side. */
+/** A {@link Bucket} over the S3 protocol. Objects larger than {@link #PART_BYTES} are uploaded in parallel parts. */
 final class S3Bucket implements Bucket {
     private static final int PARTS_SIDE_BY_SIDE = 4;
     private static final int BAD_REQUEST = 400;
@@ -78,8 +78,10 @@ final class S3Bucket implements Bucket {
     }
 
     /**
-     * @param what goes on after "Could not", and before the bucket's location
-     * @param permission what the key needs for it
+     * Runs a request and translates its errors.
+     *
+     * @param action completes the message "Could not ... LOCATION"
+     * @param permission the IAM permission that the request needs
      */
     private <T> T call(String what, String permission, Call<T> call) throws IOException {
         try {
@@ -89,7 +91,7 @@ final class S3Bucket implements Bucket {
                 throw new NoSuchFileException("is gone from " + settings.location());
             }
             meter.failed();
-            // Without the cause: whoever logs it would log all that the server has said.
+            // Omit the cause, so that the server's full response is never logged.
             throw new IOException(
                     "Could not %s %s: %s"
                             .formatted(
@@ -103,7 +105,7 @@ final class S3Bucket implements Bucket {
         return settings.location().key(key);
     }
 
-    /** What a request names. Maps from 0.2 may have an id from a server that keeps no versions. */
+    /** Returns the version id to send, or null. Maps from release 0.2 may have ids from an unversioned bucket. */
     private @Nullable String id(String version) throws IOException {
         return version.equals(NEWEST) || !kind().versions() ? null : version;
     }
@@ -117,7 +119,7 @@ final class S3Bucket implements Bucket {
         return Objects.requireNonNullElse(id, NEWEST);
     }
 
-    // ---- what the server can do
+    // ---- capabilities
 
     private Kind kind() throws IOException {
         Kind known = kind;
@@ -172,7 +174,7 @@ final class S3Bucket implements Bucket {
         throw e;
     }
 
-    /** Some servers take the condition of a put and write all the same, so the probe looks at what has become of it. */
+    /** Some servers accept a conditional put but overwrite anyway, so the probe reads the object back. */
     @Override
     public Capabilities probe() throws IOException {
         boolean locks = hasObjectLock();
@@ -235,7 +237,10 @@ final class S3Bucket implements Bucket {
                 });
     }
 
-    /** A try before this one may have arrived without its answer; or an attacker has guessed the key. Answers the version. */
+    /**
+     * Returns the version of an existing object if it has this content. It may come from an attempt whose response was lost, or
+     * from an attacker who guessed the key.
+     */
     private String requireSame(String key, HeadObjectResponse there, long bytes, Content source)
             throws IOException {
         String version = written(version(there.versionId()));
@@ -264,7 +269,7 @@ final class S3Bucket implements Bucket {
         return version(id);
     }
 
-    /** Without the copy that {@link RequestBody#fromBytes} makes. */
+    /** Avoids the copy that {@link RequestBody#fromBytes} makes. */
     private static RequestBody body(byte[] bytes) {
         return RequestBody.fromContentProvider(
                 () -> new ByteArrayInputStream(bytes), bytes.length, "application/octet-stream");
@@ -290,8 +295,7 @@ final class S3Bucket implements Bucket {
             try {
                 s3.abortMultipartUpload(r -> r.bucket(name).key(whole(key)).uploadId(upload));
             } catch (RuntimeException left) {
-                // The parts stay until a rule of the bucket removes them; docs/object-storage.md
-                // has it.
+                // The parts remain until a lifecycle rule removes them; see docs/object-storage.md.
             }
             throw e;
         }
@@ -373,7 +377,7 @@ final class S3Bucket implements Bucket {
                 });
     }
 
-    /** An answer that breaks off, or is of another range, must not pass for a damaged object: it is asked for again. */
+    /** Has a truncated or wrong-range response retried, so that it is not mistaken for a damaged object. */
     private byte[] range(GetObjectResponse answer, AbortableInputStream in, long offset, int most) {
         long length = Objects.requireNonNullElse(answer.contentLength(), -1L);
         String range = Objects.requireNonNullElse(answer.contentRange(), "bytes 0-");
@@ -535,7 +539,7 @@ final class S3Bucket implements Bucket {
                                     s3.deleteObject(
                                             r -> r.bucket(name).key(whole(key)).versionId(id)));
         } catch (NoSuchFileException e) {
-            // Then it is gone already.
+            // Already deleted.
         }
         return true;
     }

@@ -29,7 +29,7 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
  * path-style addressing with a custom endpoint.
  */
 public final class S3BucketFactory implements Bucket.Opener {
-    /** With the pauses below, a call goes on trying for five seconds on average, and for eleven at most. */
+    /** With the backoff below, a call retries for five seconds on average and eleven at most. */
     private static final int TRIES = 7;
 
     private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
@@ -37,7 +37,7 @@ public final class S3BucketFactory implements Bucket.Opener {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration SILENCE = Duration.ofSeconds(30);
 
-    /** A part of 8 MiB, beside three others, on a line of 1 Mbit/s. */
+    /** Enough for four concurrent 8 MiB parts on a 1 Mbit/s link. */
     private static final Duration ONE_TRY = Duration.ofMinutes(5);
 
     private final Duration firstPause;
@@ -111,7 +111,7 @@ public final class S3BucketFactory implements Bucket.Opener {
                 proxy.map(via -> " through the proxy " + via).orElse(""));
     }
 
-    /** Without the SDK's circuit breaker: after a storm it would let one more 5xx end a restore. */
+    /** Disables the SDK's circuit breaker, which after a burst of errors would let a single 5xx fail a restore. */
     private RetryStrategy retries() {
         BackoffStrategy pauses =
                 BackoffStrategy.exponentialDelay(

@@ -15,13 +15,13 @@ import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.services.sts.model.StsException;
 
 /**
- * Explains why an S3 call has failed, and what to check. Of a server's answer it repeats the status and the code alone:
+ * Explains why an S3 call has failed, and what to check. Quotes only the status and error code of a response:
  * the rest may hold the key's id or a token, and changes from one try to the next.
  */
 final class S3ErrorMessages {
     private S3ErrorMessages() {}
 
-    /** Why a file cannot be read, without its name. */
+    /** The result omits the file's name. */
     static String of(Exception e) {
         return switch (e) {
             case NoSuchFileException _ -> "there is no such file";
@@ -36,7 +36,7 @@ final class S3ErrorMessages {
         return code != null && code.matches("[A-Za-z0-9.]{1,60}") ? code : "";
     }
 
-    /** @param permission what the key needs for the call */
+    /** @param permission the IAM permission that the call needs */
     static String why(RuntimeException e, BucketSettings settings, String permission) {
         String server =
                 settings.endpoint()
@@ -101,7 +101,7 @@ final class S3ErrorMessages {
             case "InvalidAccessKeyId" -> server + " does not know " + key;
             case "SignatureDoesNotMatch" -> "the secret of " + key + " is wrong";
             case "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired" ->
-                    key + " has ended, or its token is wrong";
+                    key + " has expired, or its token is wrong";
             case "AccessDenied" -> key + " is refused; it needs the permission " + permission;
             case "RequestTimeTooSkewed" ->
                     "the clocks of this machine and of " + server + " differ";
@@ -109,7 +109,7 @@ final class S3ErrorMessages {
                     "the bucket is not in region " + settings.region() + "; --region names another";
             case "InvalidObjectState" -> "the object is in an archive class, which must be thawed";
             case "BadDigest" -> "the bytes were changed on their way to " + server;
-            case "QuotaExceeded", "XMinioStorageFull" -> server + " has no room";
+            case "QuotaExceeded", "XMinioStorageFull" -> server + " has no free space";
             default ->
                     answer.isThrottlingException()
                             ? server + " asks for fewer requests"

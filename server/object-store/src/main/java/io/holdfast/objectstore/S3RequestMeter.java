@@ -22,12 +22,12 @@ final class S3RequestMeter implements ExecutionInterceptor {
     public void beforeTransmission(Context.BeforeTransmission context, ExecutionAttributes all) {
         requests.incrementAndGet();
         if (all.getAttribute(TRIED) != null) {
-            failures.incrementAndGet(); // the try before this one
+            failures.incrementAndGet(); // the previous attempt failed
         }
         all.putAttribute(TRIED, true);
     }
 
-    /** The last try of a call has failed, and not because an object is absent or locked. */
+    /** Counts a failed final attempt. An absent or locked object is not a failure. */
     void failed() {
         failures.incrementAndGet();
     }

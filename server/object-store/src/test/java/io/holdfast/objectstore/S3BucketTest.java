@@ -115,7 +115,7 @@ class S3BucketTest extends BucketContractTest {
     void aKeyThatEndsIsToldAndANewOneCountsAtOnce() throws IOException {
         String version = create("a", "abc");
         proxy.next.add(FaultProxy.error(400, "ExpiredToken"));
-        assertFails(() -> read("a", version, 0, 3), "the key in " + key + " has ended");
+        assertFails(() -> read("a", version, 0, 3), "the key in " + key + " has expired");
         Files.writeString(key, S3Server.keyText(S3Server.ID, "the-keys-other"));
         assertFails(
                 () -> read("a", version, 0, 3), "the secret of the key in " + key + " is wrong");
