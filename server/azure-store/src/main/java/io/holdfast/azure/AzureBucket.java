@@ -53,7 +53,11 @@ final class AzureBucket implements Bucket {
         this.location = location;
     }
 
-    /** @param what goes on after "Could not", and before the location */
+    /**
+     * Runs a request and translates its errors.
+     *
+     * @param action completes the message "Could not ... LOCATION"
+     */
     private <T> T call(String what, Call<T> call) throws IOException {
         BlobContainerClient container;
         try {
@@ -72,7 +76,7 @@ final class AzureBucket implements Bucket {
         }
     }
 
-    /** Without a cause: whoever logs it would log the request's URL. */
+    /** Omits the cause, so that the request's URL is never logged. */
     private IOException failed(String what, String why) {
         return new IOException("Could not %s %s: %s".formatted(what, location, why));
     }
@@ -122,7 +126,7 @@ final class AzureBucket implements Bucket {
                         if (!EXISTS.contains(AzureConnection.code(e))) {
                             throw e;
                         }
-                        // A try before this one may have arrived without its answer.
+                        // An earlier attempt may have succeeded although its response was lost.
                         requireSame(
                                 key,
                                 blob(container, key).getProperties().getBlobSize(),
@@ -158,7 +162,7 @@ final class AzureBucket implements Bucket {
         return bytesWritten.addAndGet(bytes.length);
     }
 
-    /** Azure drops the blocks of an upload that fails after a week. */
+    /** Needs no cleanup on failure: Azure discards uncommitted blocks after a week. */
     private void putInBlocks(
             BlockBlobClient blob, long bytes, Content source, BlobRequestConditions conditions)
             throws IOException {
@@ -225,7 +229,7 @@ final class AzureBucket implements Bucket {
                 });
     }
 
-    /** An answer that breaks off, or is of another range, must not pass for a damaged object. */
+    /** A truncated or wrong-range response, which must not be mistaken for a damaged object. */
     private static final class WrongRange extends RuntimeException {}
 
     private byte[] range(BlockBlobClient blob, long offset, int length) {
@@ -280,7 +284,7 @@ final class AzureBucket implements Bucket {
                                     blob(container, key)
                                             .deleteWithResponse(null, null, null, Context.NONE));
         } catch (NoSuchFileException e) {
-            // Then it is gone already.
+            // Already deleted.
         }
         return true;
     }
@@ -296,6 +300,6 @@ final class AzureBucket implements Bucket {
 
     @Override
     public void close() {
-        // The JDK ends an HTTP client that nobody refers to.
+        // The JDK shuts down an HTTP client once it is unreachable.
     }
 }

@@ -16,7 +16,6 @@ public final class AzureBucketFactory implements Bucket.Opener {
         this(Duration.ofMillis(200));
     }
 
-    /** @param firstPause before a request's second try */
     public AzureBucketFactory(Duration firstPause) {
         this.firstPause = firstPause;
     }

@@ -37,15 +37,18 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The SDK's client for one container, with the key that its file has now. It asks no metadata service for one. Thread-safe. */
+/**
+ * Provides the SDK client for one container, rebuilt when the key file changes. Never queries a metadata service for
+ * credentials. Thread-safe.
+ */
 final class AzureConnection {
     private static final int TRIES = 7;
     private static final int LONGEST_PAUSE = 20;
 
-    /** A block of 8 MiB, beside three others, on a line of 1 Mbit/s. */
+    /** Enough for four concurrent 8 MiB blocks on a 1 Mbit/s link. */
     private static final Duration ONE_TRY = Duration.ofMinutes(5);
 
-    /** Each try counts. */
+    /** Includes retries. */
     final AtomicLong requests = new AtomicLong();
 
     final AtomicLong failures = new AtomicLong();
@@ -69,7 +72,7 @@ final class AzureConnection {
                                 new IOException(
                                         "Azure needs --credentials FILE, with the account's key or a shared access signature"));
         String account = settings.location().account();
-        // An emulator has no host name for each account.
+        // An emulator takes the account in the path instead of the host name.
         this.server =
                 settings.endpoint()
                         .map(uri ->
@@ -109,7 +112,7 @@ final class AzureConnection {
                         .configuration(Configuration.NONE)
                         .connectionTimeout(Duration.ofSeconds(5))
                         .readTimeout(Duration.ofSeconds(30))
-                        .responseTimeout(ONE_TRY) // the JDK counts the upload in it
+                        .responseTimeout(ONE_TRY) // includes the upload time
                         .build();
     }
 
@@ -143,7 +146,7 @@ final class AzureConnection {
         return Objects.requireNonNull(container);
     }
 
-    /** The SDK sends downloads by its asynchronous pipeline, and the rest by the other. */
+    /** Counts requests in both SDK pipelines: downloads use the asynchronous one, all else the synchronous one. */
     private final class Meter implements HttpPipelinePolicy {
         @Override
         public Mono<HttpResponse> process(
@@ -179,7 +182,7 @@ final class AzureConnection {
         return answer.getErrorCode() != null && code.matches("[A-Za-z0-9]{1,60}") ? code : "";
     }
 
-    /** Why a call has failed. Of an answer, only status and code are repeated: the rest may quote the signature. */
+    /** Explains a failed call. Quotes only the status and error code of a response, as the rest may contain the signature. */
     String explain(RuntimeException e) {
         if (e instanceof BlobStorageException answer) {
             return "%s (%s)"
