@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  * log to {@link RaftLogReader}. {@link RatisNode} holds Ratis' server and clients for them.
  *
  * <p>Ratis survives failures after which a member must not continue: a failed log, an apply that failed, a
- * group that closed itself after a long pause. Each calls the {@code fatal} hook, once; in production
+ * group that closed itself after a long pause. Each calls {@code fatalHandler}, once; in production
  * it ends the process, and its supervisor restarts it.
  *
  * <p>Raft does not fence. Callers check epochs and promises before they open a lineage, and every
