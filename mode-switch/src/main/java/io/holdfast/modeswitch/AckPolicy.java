@@ -4,9 +4,9 @@ import io.holdfast.standard.FormatException;
 
 /** The cluster-wide policy for writes that cannot be PROTECTED. */
 public enum AckPolicy {
-    /** It is acknowledged UNPROTECTED, once the cluster state says that replication is ASYNC. */
+    /** The write is acknowledged as UNPROTECTED, once the cluster state says that replication is ASYNC. */
     AVAILABILITY("availability"),
-    /** It is not acknowledged: refused before it is done, or its outcome is unknown. */
+    /** The write is not acknowledged: it is refused beforehand, or its outcome is reported as unknown. */
     PROTECTION("protection");
 
     private final String word;
@@ -15,12 +15,16 @@ public enum AckPolicy {
         this.word = word;
     }
 
-    /** As it appears in commands and on screens. */
+    /** Returns the name used in commands and output. */
     public String word() {
         return word;
     }
 
-    /** The value of a word. @throws FormatException when there is none */
+    /**
+     * Parses a {@link #word}.
+     *
+     * @throws FormatException if it is unknown
+     */
     public static AckPolicy ofWord(String word) {
         for (AckPolicy policy : values()) {
             if (policy.word.equals(word)) {

@@ -28,10 +28,9 @@ public final class AddressMap {
     private final Set<String> remoteHosts = new HashSet<>();
 
     /**
-     * Of several rows or clients with the same local endpoint, the first counts.
+     * If several rows or clients have the same local endpoint, the first wins.
      *
-     * @param rows local endpoints and what stands for them at DR
-     * @param clients local addresses of clients and their DR addresses
+     * @param rows map local endpoints to their replacements at DR
      */
     public AddressMap(List<ReplicationResource> rows, List<ClientAddress> clients) {
         this(rows, clients, Set.of());
@@ -63,16 +62,10 @@ public final class AddressMap {
         remoteHosts.add(endpoint.host());
     }
 
-    /**
-     * A client's two addresses.
-     *
-     * @param name the client
-     * @param local its address at local
-     * @param dr its address at DR, if it has one
-     */
+    /** A client's address at the local site and, if it has one, at DR. */
     public record ClientAddress(String name, Endpoint local, Optional<Endpoint> dr) {}
 
-    /** The table of a resource DB; resources of other types are passed over. */
+    /** Builds the map from the Replication and client resources; other types are ignored. */
     public static AddressMap of(Collection<Resource> resources) {
         return of(
                 resources.stream()
@@ -85,7 +78,7 @@ public final class AddressMap {
                         .toList());
     }
 
-    /** The same of what is read already. */
+    /** Builds the map from already parsed resources. */
     public static AddressMap of(List<ReplicationResource> rows, List<ClientResource> clients) {
         return new AddressMap(
                 rows,
@@ -98,12 +91,10 @@ public final class AddressMap {
                         .collect(Collectors.toUnmodifiableSet()));
     }
 
-    /** The Replication rows, in their order. */
     public List<ReplicationResource> rows() {
         return rows;
     }
 
-    /** The clients, in their order. */
     public List<ClientAddress> clients() {
         return clients;
     }
@@ -135,7 +126,7 @@ public final class AddressMap {
         return Optional.ofNullable(clientAt.get(local));
     }
 
-    /** Whether this is the address of a device that both sites dial as it is. */
+    /** Whether the address belongs to a device that both sites dial without rewriting. */
     boolean isAtNeitherSite(Endpoint address) {
         return atNeitherSite.contains(address);
     }
@@ -145,7 +136,7 @@ public final class AddressMap {
         return clientsOfHost.getOrDefault(host, List.of());
     }
 
-    /** Whether a row or client leads here; where one of both names no port, the host decides. */
+    /** Whether a row or client maps to this endpoint. If either side has no port, only the hosts are compared. */
     boolean leadsTo(Endpoint endpoint) {
         return endpoint.port().isEmpty()
                 ? remoteHosts.contains(endpoint.host())

@@ -6,23 +6,21 @@ import java.util.List;
 /** The result of resolving a logical identifier. */
 public sealed interface AddressResolution {
     /**
-     * The physical identifier, to be dialled.
+     * The physical identifier to dial.
      *
-     * @param identifier every address as it is served now
-     * @param rewrites what was changed, in the order of the text; empty when nothing was
+     * @param rewrites the replaced addresses, in textual order
      */
     record Resolved(Identifier identifier, List<Rewrite> rewrites) implements AddressResolution {
-        /** Copies the list. */
         public Resolved {
             rewrites = List.copyOf(rewrites);
         }
     }
 
     /**
-     * Certainly not to be dialled: an address has no mapping.
+     * An address has no mapping, so the identifier must not be dialled.
      *
      * @param address the address, as it appears in the identifier
-     * @param message what happened, to which address, and what to do
+     * @param message the explanation and advice for the operator
      */
     record Refused(String address, String message) implements AddressResolution {}
 

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * Resolves logical identifiers, which always name addresses of the local site, to the physical ones to dial now. Pure; rows are
  * never rewritten, so a failback is only another {@link EndpointSiteMap}.
  *
- * <p>Addresses stand in three places and nowhere else; the rest is carried over untouched:
+ * <p>Addresses occur in only three places; the rest is carried over untouched:
  *
  * <table>
  * <caption>What is an address, and what stands for it at DR (the first that applies)</caption>
@@ -45,10 +45,10 @@ public final class AddressResolver {
         this.table = table;
     }
 
-    /** Where one address leads, and by which rule. */
+    /** The endpoint to which an address maps, and the rule that mapped it. */
     private record Target(Endpoint endpoint, String rule) {}
 
-    /** Carries a refusal out of the walk. */
+    /** Aborts the resolution with a refusal. */
     private static final class Unmapped extends Exception {
         private static final long serialVersionUID = 1L;
         private final transient AddressResolution.Refused refused;
@@ -70,7 +70,7 @@ public final class AddressResolver {
         return new AddressResolver(placement, table).resolve(identifier);
     }
 
-    /** Where the head of an identifier is dialled; empty when nothing maps it. */
+    /** Resolves an endpoint like the head of an identifier; empty if it has no mapping. */
     public static Optional<Endpoint> endpoint(
             Endpoint logical, EndpointSiteMap placement, AddressMap table) {
         try {
@@ -225,7 +225,7 @@ public final class AddressResolver {
                 : Endpoint.of(remote.host(), port.getAsInt());
     }
 
-    /** What an {@link AddressResolution.Rewrite} by this row gives as its rule. */
+    /** Describes a row, for the rule of an {@link AddressResolution.Rewrite}. */
     public static String rule(ReplicationResource row) {
         return "replication " + row.local() + " -> " + row.remote();
     }

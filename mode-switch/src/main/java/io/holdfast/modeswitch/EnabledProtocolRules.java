@@ -4,11 +4,7 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Set;
 
-/**
- * The enabled rules of the protocol; only tests disable one.
- *
- * @param removed the disabled rules
- */
+/** The enabled rules of the protocol; only tests disable one. */
 record EnabledProtocolRules(Set<ProtocolRule> removed) {
     static final EnabledProtocolRules ALL =
             new EnabledProtocolRules(EnumSet.noneOf(ProtocolRule.class));

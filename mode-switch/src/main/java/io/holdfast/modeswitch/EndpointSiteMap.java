@@ -22,7 +22,7 @@ public record EndpointSiteMap(Site active, Map<Endpoint, Site> overrides) {
         }
     }
 
-    /** Everything at one site. */
+    /** Returns a map in which one site serves all endpoints. */
     public static EndpointSiteMap at(Site active) {
         return new EndpointSiteMap(active, Map.of());
     }

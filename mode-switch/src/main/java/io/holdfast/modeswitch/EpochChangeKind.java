@@ -4,14 +4,14 @@ package io.holdfast.modeswitch;
 public enum EpochChangeKind {
     /** {@code init} opened the cluster's first epoch. */
     FIRST,
-    /** An operator moved the cluster to the other site without loss, or such a move was taken back. */
+    /** A switchover, or the rollback of one. */
     PLANNED,
-    /** An operator gave up the site that was active. */
+    /** A manual failover. */
     FORCED,
-    /** The passive site and the witness had lost the active one (P3). */
+    /** An automatic failover, after the passive site and the witness lost contact with the active site (P3). */
     AUTOMATIC;
 
-    /** Whether the site that was active is given up, with what only it has. */
+    /** Whether the previously active site is left behind, with any data that only it has. */
     public boolean losesASite() {
         return this == FORCED || this == AUTOMATIC;
     }

@@ -5,13 +5,12 @@ import io.holdfast.standard.FormatException;
 /**
  * The failover profile: who decides that a site is lost, and how long that takes.
  *
- * @param kind P2: two sites, the operator decides. P3: with a witness, nobody has a majority alone
- * @param witness member id of the witness; empty text in P2
- * @param downMillis silence after which the other site counts as lost (t_down)
- * @param leaseMillis how long a leader may command after a majority last answered it; 0 in P2
- * @param driftMillis what clocks may gain on each other during a lease, and a command's flight
+ * @param witness the witness's member id; empty in P2
+ * @param downMillis the silence after which the other site counts as lost (t_down)
+ * @param leaseMillis how long a leader may issue commands after a majority last answered it; 0 in P2
+ * @param driftMillis the allowance for clock drift during a lease, plus a command's transit time
  * @param autoFailover whether the passive site may take over without an operator
- * @param requires what must be at the passive site before it does
+ * @param requires the precondition for an automatic failover
  */
 public record FailoverProfile(
         Kind kind,
@@ -21,13 +20,12 @@ public record FailoverProfile(
         long driftMillis,
         boolean autoFailover,
         Requires requires) {
-    /** 15 s of silence (t_down). */
+    /** The default silence after which the other site counts as lost. */
     public static final long DOWN_MILLIS = 15_000;
 
-    /** A lease of 8 s; with the drift, a takeover waits 10 s. */
+    /** With the default drift, a takeover waits 10 s. */
     public static final long LEASE_MILLIS = 8_000;
 
-    /** 2 s for drift. */
     public static final long DRIFT_MILLIS = 2_000;
 
     /** Two sites, or two sites and a witness. */
@@ -38,9 +36,9 @@ public record FailoverProfile(
         P3
     }
 
-    /** What an automatic failover asks of the data ({@code auto-failover-requires}). */
+    /** The data that the passive site must have before an automatic failover ({@code auto-failover-requires}). */
     public enum Requires {
-        /** The cluster state suffices; Raft has it. */
+        /** Only the cluster state, which Raft guarantees. */
         METADATA("metadata"),
         /** In SYNC, and every completed backup is DR_PROTECTED. */
         PROTECTED_BACKUPS("protected-backups");
@@ -51,12 +49,16 @@ public record FailoverProfile(
             this.word = word;
         }
 
-        /** As it appears in configuration. */
+        /** Returns the name used in the configuration. */
         public String word() {
             return word;
         }
 
-        /** The value of a word. @throws FormatException when there is none */
+        /**
+         * Parses a {@link #word}.
+         *
+         * @throws FormatException if it is unknown
+         */
         public static Requires ofWord(String word) {
             for (Requires requires : values()) {
                 if (requires.word.equals(word)) {
@@ -68,7 +70,6 @@ public record FailoverProfile(
         }
     }
 
-    /** Checks what P3 needs. */
     public FailoverProfile {
         if ((kind == Kind.P3) == witness.isEmpty()) {
             throw new FormatException("witness", witness, 0, "a member id in P3, nothing in P2");
@@ -82,24 +83,22 @@ public record FailoverProfile(
         }
     }
 
-    /** Two sites. */
+    /** Returns the profile for two sites without a witness. */
     public static FailoverProfile p2() {
         return new FailoverProfile(Kind.P2, "", 0, 0, 0, false, Requires.METADATA);
     }
 
-    /** Two sites and a witness, with the times of the protocol and automatic failover. */
+    /** Returns the profile for two sites and a witness, with default timeouts and automatic failover. */
     public static FailoverProfile p3(String witness) {
         return new FailoverProfile(
                 Kind.P3, witness, DOWN_MILLIS, LEASE_MILLIS, DRIFT_MILLIS, true, Requires.METADATA);
     }
 
-    /** The same without, or with, automatic failover, on this condition. */
     public FailoverProfile auto(boolean on, Requires condition) {
         return new FailoverProfile(
                 kind, witness, downMillis, leaseMillis, driftMillis, on, condition);
     }
 
-    /** Whether there is a witness. */
     public boolean isP3() {
         return kind == Kind.P3;
     }

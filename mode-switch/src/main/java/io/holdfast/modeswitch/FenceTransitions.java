@@ -10,10 +10,10 @@ final class FenceTransitions {
     private FenceTransitions() {}
 
     /**
-     * T9, or only taking note where nothing is commanded.
+     * Records a higher epoch, and fences this member if it is active or becoming so (T9).
      *
-     * @param by who says so. What an own member has promised may be for the own site's switchover: then the record of this lineage
-     *     decides who goes on, so it stays open
+     * @param source the reporting member. If it is of this site, its promise may be for this site's switchover; the lineage
+     *     then stays open, because its log decides which site continues
      */
     static void higher(SiteStateBuilder d, Epoch other, String by) {
         d.seen = SiteStateBuilder.max(d.seen, other);
@@ -35,14 +35,14 @@ final class FenceTransitions {
     }
 
     /**
-     * T4 at once: the other site's epoch is promised on disk, and this site was active below it. Its log stays open: the
-     * EpochChange of its own switchover may stand in it, which the other site needs.
+     * Fences a formerly active member that starts with the other site's epoch already promised (T4). Its log stays open, since
+     * the other site may need a switchover's EpochChange from it.
      */
     static void overtaken(SiteStateBuilder d) {
         fence(d, d.promise);
     }
 
-    /** Stops everything. In a stretched lineage Raft goes on: the higher epoch may be in its log. */
+    /** Stops all services. In a stretched lineage Raft keeps running, since the higher epoch may be in its log. */
     private static void fence(SiteStateBuilder d, Epoch other) {
         d.stopServices();
         d.raisePromise(other, "");
@@ -54,13 +54,13 @@ final class FenceTransitions {
         d.settle(SiteRole.FENCED, SiteRole.FENCED);
     }
 
-    /** T10: the other site is active in this epoch, in a lineage that this member does not have. */
+    /** Starts reconciling (T10), because a site is active in a lineage that this member does not have. */
     static void reconcile(SiteStateBuilder d, Epoch active, Epoch lineage) {
         d.seen = SiteStateBuilder.max(d.seen, active);
         if (d.role == SiteRole.RECONCILING) {
             if (!active.equals(d.promise)) {
                 d.raisePromise(active, "");
-                // The one that it was about to join may be open here, with entries of its own.
+                // The lineage that it was about to join may be open here, with divergent entries.
                 d.effects.add(new SiteEffect.CloseLineage(lineage));
                 leave(d, lineage);
                 archive(d, active);
@@ -81,11 +81,11 @@ final class FenceTransitions {
         archive(d, active);
     }
 
-    /** For another lineage, which is durable when it is joined; no group until then. */
+    /** Switches to another lineage, which is persisted on joining. Until then the member has no Raft group. */
     private static void leave(SiteStateBuilder d, Epoch lineage) {
         d.lineage = lineage;
         if (d.config.profile().isP3()) {
-            // The shell tells the shape of the group that it joins.
+            // A GroupShape event will report the shape of the new group.
             d.group = d.group.shaped(false, 0).led(0, "");
         }
     }
@@ -126,7 +126,7 @@ final class FenceTransitions {
             d.settle(SiteRole.STANDBY, SiteRole.STANDBY);
         }
         if (d.group.leading() && active.site() != d.config.site()) {
-            // Elected while it caught up: nobody else can give the active site its lead.
+            // Elected while catching up: only this member can hand leadership to the active site.
             d.effects.add(new SiteEffect.PreferSite(active.site()));
         }
     }

@@ -24,7 +24,7 @@ public record LogTailRank(Epoch lineage, Epoch known, long term, long index) {
     private static final Comparator<LogTailRank> IN_A_LINEAGE =
             Comparator.comparingLong(LogTailRank::term).thenComparingLong(LogTailRank::index);
 
-    /** The one to go on from; empty when there is none. */
+    /** Returns the tail from which a promotion continues; empty if there is none. */
     public static <T> Optional<T> newest(Collection<T> tails, Function<T, LogTailRank> key) {
         Map<Epoch, Epoch> known = new HashMap<>();
         for (T tail : tails) {

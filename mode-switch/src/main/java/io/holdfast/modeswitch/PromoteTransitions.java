@@ -10,7 +10,7 @@ import java.util.TreeSet;
 
 /** Transitions T5 to T7: a site collects its members' epoch promises and promotes itself in a new lineage. */
 final class PromoteTransitions {
-    /** How long more promises are waited for when the logs read so far are too few, milliseconds. */
+    /** How long to wait for further promises when too few logs could be read. */
     private static final long MORE_LOGS_MILLIS = 5_000;
 
     private PromoteTransitions() {}
@@ -20,8 +20,7 @@ final class PromoteTransitions {
             d.seen = SiteStateBuilder.max(d.seen, sight.epoch());
         }
         if (d.config.site() == Site.WITNESS) {
-            // In every role: a fenced or reconciling witness is no more of a site than a voting
-            // one.
+            // Checked before the role, because a witness can also be FENCED or RECONCILING.
             d.refuse("a witness stores no backup and is never active.");
             return;
         }
@@ -65,7 +64,7 @@ final class PromoteTransitions {
                     seal(d, forkEpoch(d), EpochChangeKind.FORCED);
                 } else {
                     d.refuse(
-                            "this site hands over to the other one; run failover there instead. If the"
+                            "this site is handing over to the other one; run failover there instead. If the"
                                     + " other site is lost after the barrier, --force rolls the switchover back.");
                 }
             }
@@ -75,7 +74,7 @@ final class PromoteTransitions {
         }
     }
 
-    /** Whether the operator has to insist, and does not. */
+    /** Whether the rule requires {@code --force}, and the operator has not given it. */
     static boolean mustForce(
             SiteStateBuilder d, SiteEvent.OperatorFailover e, ProtocolRule because) {
         return !e.force() && d.rules.has(because);
@@ -90,11 +89,11 @@ final class PromoteTransitions {
     }
 
     /**
-     * The epoch of a fork. In P3 it leaves out the next number: an EpochChange in the old lineage may
-     * have taken that one for this site, and stand, not yet applied, in a log that the fork is seeded with.
+     * Chooses the epoch of a fork. P3 skips the next number, because an unapplied EpochChange in the seed's log may have taken
+     * it.
      *
-     * <p>Where this site was the active one, a member that is down may have promised the other site's next epoch, for a switchover.
-     * The fork goes above that: else the member would fence it on its return, for an epoch that nobody opens.
+     * <p>If this site was active, an offline member may have promised the other site's next epoch for a switchover. The fork
+     * goes above that epoch, or the member would fence this site on its return.
      */
     private static Epoch forkEpoch(SiteStateBuilder d) {
         Epoch next = d.next(d.config.site());
@@ -114,7 +113,8 @@ final class PromoteTransitions {
         d.attempt = Optional.of(new Attempt(next, kind, d.config.self(), Stage.PROMISES));
         d.waitMillis = 0;
         if (kind == EpochChangeKind.PLANNED) {
-            // Before the promise: nobody else goes on, so a crash from here on must not end it.
+            // Persist the role before the promise: no other member continues the switchover, so it
+            // must survive a crash.
             d.persistRole(SiteRole.SEALING);
         }
         if (next.equals(d.promise)) {
@@ -139,7 +139,8 @@ final class PromoteTransitions {
         boolean again =
                 e.epoch().equals(d.promise)
                         && (d.promisedTo.equals(e.candidate())
-                                // Only the other site can open that one.
+                                // Only the other site can open that epoch, so the candidate does
+                                // not matter.
                                 || e.epoch().site() != d.config.site()
                                 || !d.rules.has(ProtocolRule.PROMISE_NAMES_CANDIDATE));
         boolean own =
@@ -162,7 +163,7 @@ final class PromoteTransitions {
         }
     }
 
-    /** Gives way to a higher epoch that another member leads, and waits for it. */
+    /** Promises another member's higher epoch, stops all services, and stands by. */
     static void giveWay(SiteStateBuilder d, Epoch other, String candidate) {
         d.stopServices();
         d.raisePromise(other, candidate);
@@ -210,11 +211,11 @@ final class PromoteTransitions {
                         && e.promise().compareTo(d.attempt.get().epoch())
                                 >= (d.attempt.get().kind() == EpochChangeKind.PLANNED ? 1 : 0);
         if (beaten) {
-            giveUp(d, e.member() + " has promised epoch " + e.promise() + " to another");
+            giveUp(d, e.member() + " has promised epoch " + e.promise() + " to another node");
         }
     }
 
-    /** Of a switchover only for now: the other site has handed over, and waits. */
+    /** Aborts the promotion. That of a switchover is retried instead, since the other site has handed over and is waiting. */
     static void giveUp(SiteStateBuilder d, String why) {
         Attempt current = d.attempt.orElseThrow();
         if (current.kind() == EpochChangeKind.PLANNED && d.rules.has(ProtocolRule.FINISH_MOVE)) {
@@ -239,7 +240,7 @@ final class PromoteTransitions {
         }
         d.seen = SiteStateBuilder.max(d.seen, e.newest());
         if (e.newest().compareTo(e.epoch()) > 0 && d.rules.has(ProtocolRule.FORK_ABOVE_LOG)) {
-            // Epochs in a log only rise (I14): once more, above what stands there.
+            // Epochs in a log must increase (I14), so seal again above the log's newest.
             seal(d, forkEpoch(d), d.attempt.orElseThrow().kind());
             return;
         }
@@ -247,14 +248,15 @@ final class PromoteTransitions {
         d.effects.add(new SiteEffect.CloseLineage(e.epoch()));
         d.effects.add(new SiteEffect.OpenLineage(e.epoch()));
         if (d.config.profile().isP3()) {
-            // Out of the stretched group, also when the fork fails: the way back is T10.
+            // Leave the stretched group, even if the fork fails; rejoining requires reconciliation
+            // (T10).
             d.group = d.group.shaped(false, 0).led(0, "");
         }
     }
 
     /**
-     * A quorum has promised, and not that many of them have a log: one that promises later may have the
-     * one that is missing, so it is read, too. Who has promised already is not asked again.
+     * Handles a quorum of promises without a quorum of logs, by also reading the logs of members that promise later. Members
+     * that have promised are not asked to promise again.
      */
     private static void tooFewLogs(SiteStateBuilder d, SiteEvent.TailsRead e) {
         Attempt current = d.attempt.orElseThrow();
@@ -262,14 +264,14 @@ final class PromoteTransitions {
             if (current.logs().isEmpty()) {
                 d.effects.add(new SiteEffect.ReadTails(current.epoch(), current.promises()));
             }
-            // Else the one that promised meanwhile is asked already.
+            // Otherwise the log of the member that promised meanwhile was already requested.
             d.attempt = Optional.of(current.withTooFew(e.members()));
         } else if (current.promises().equals(d.config.ownMembers())) {
             giveUp(d, logsMissing(d, e.members()));
         } else {
             d.attempt = Optional.of(current.withTooFew(e.members()));
-            // What is not up by now is hardly up within the limit, and somebody waits for an
-            // answer.
+            // Shorten the wait: a member that is still down is unlikely to return in time, and the
+            // operator is waiting.
             d.waitMillis = Math.max(d.waitMillis, d.config.attemptMillis() - MORE_LOGS_MILLIS);
         }
     }
@@ -304,7 +306,7 @@ final class PromoteTransitions {
             d.epoch = e.epoch();
             d.lineage = e.epoch();
             if (d.config.profile().isP3()) {
-                // Only own members vote in it, until the other places are adopted.
+                // Only this site's members vote, until the other site and the witness are added.
                 d.group = d.group.shaped(false, 0);
             }
             d.settle(SiteRole.ACTIVE, SiteRole.ACTIVE);
@@ -318,7 +320,7 @@ final class PromoteTransitions {
         }
     }
 
-    /** Time passes in SEALING and PROMOTING. */
+    /** Aborts a promotion (SEALING or PROMOTING) that has exceeded its time limit. */
     static void tick(SiteStateBuilder d, long elapsedMillis) {
         d.waitMillis += elapsedMillis;
         if (d.waitMillis < d.config.attemptMillis()) {

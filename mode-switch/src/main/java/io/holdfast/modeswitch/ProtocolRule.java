@@ -7,21 +7,21 @@ package io.holdfast.modeswitch;
 enum ProtocolRule {
     /** An epoch names the site that owns it, so that two sites never choose the same. */
     EPOCH_CARRIES_SITE,
-    /** A member that was active asks before it acts again (T2). */
+    /** After a restart, a formerly active member gets confirmation before it acts again (T2). */
     CONFIRM_AFTER_BOOT,
     /** A confirmation needs a quorum of own members, too. */
     CONFIRM_ASKS_OWN,
-    /** A confirmation counts answers of this start only. */
+    /** A confirmation counts only answers to requests made since this process started. */
     FRESH_REPORTS,
     /** A promise is on disk before it counts. */
     PERSIST_PROMISE,
-    /** What is persisted stands before what is announced. */
+    /** A promise is persisted before it is announced. */
     PERSIST_BEFORE_ANNOUNCE,
     /** A promise is given to one candidate. */
     PROMISE_NAMES_CANDIDATE,
     /** A promotion reads a quorum of its site's members. */
     READ_QUORUM,
-    /** Once promised, a member acknowledges nothing below. */
+    /** After promising an epoch, a member acknowledges nothing of lower epochs. */
     SEAL,
     /** A switchover waits until the other site has everything. */
     BARRIER_BEFORE_HANDOVER,
@@ -29,21 +29,21 @@ enum ProtocolRule {
     SEAL_BEFORE_HANDOVER,
     /** The cluster state refuses a switchover's EpochChange while a backup is not at the other site. */
     HANDOVER_DRAINED,
-    /** Who promotes its site for a switchover goes on with it after a crash. */
+    /** The member that promotes its site for a switchover resumes after a crash. */
     FINISH_MOVE,
-    /** A switchover that does not get into the cluster state is taken back through the cluster state. */
+    /** A switchover whose EpochChange is not committed in time is rolled back by another log entry. */
     TAKE_BACK,
     /** A switchover names a coordinator that has joined the present epoch. */
     COORDINATOR_FOLLOWS,
     /** A site that promotes itself again goes above the epoch of a switchover that it may have begun. */
     FORK_ABOVE_MOVE,
-    /** What only this member has is archived before it joins another lineage. */
+    /** A member archives its divergent entries before it joins another lineage. */
     ARCHIVE_DIVERGENT,
     /** UNPROTECTED only after ReplState(ASYNC) is committed. */
     COMMIT_BEFORE_UNPROTECTED,
-    /** SYNC only once the other site has what stood when CATCHUP began (R2). */
+    /** SYNC begins only once the other site has everything that existed when CATCHUP began (R2). */
     CATCHUP_BARRIER,
-    /** SYNC only when it has been caught up for stableMillis (R2). */
+    /** SYNC begins only after the other site has stayed caught up for {@code stableMillis} (R2). */
     CATCHUP_STABLE,
     /** A switchover begins from SYNC only (T8). */
     MOVE_FROM_SYNC,
@@ -55,23 +55,23 @@ enum ProtocolRule {
     FORCE_AFTER_BARRIER,
     /** P3: a fork while Raft still has a leader has to be forced. */
     FORCE_BESIDE_LEADER,
-    /** An epoch above one's own ends everything (T9). */
+    /** A member that learns of a higher epoch stops all services (T9). */
     FENCE,
-    /** What an agent or a storage says of epochs and promises moves nothing. */
+    /** Epochs and promises reported by agents or storage services are ignored. */
     MEMBERS_ALONE,
-    /** Protected is what the other site has. */
+    /** An entry is protected only once the other site has acknowledged it. */
     ACK_OF_OTHER_SITE,
-    /** Protected needs a quorum of the other site. */
+    /** Protection requires a quorum of the other site. */
     ACK_QUORUM,
-    /** Protected needs a quorum of the own site, too. */
+    /** Protection also requires a quorum of the leader's own site. */
     ACK_OF_OWN_QUORUM,
     /** A wiped member counts for nothing until it is admitted. */
     INCARNATION,
-    /** It is admitted when it has what the leader had when it learnt of the new storage. */
+    /** A wiped member is admitted once it has all entries that the leader had when it first saw the new storage. */
     READMISSION_BARRIER,
     /** With a new storage, what the old one acknowledged is forgotten. */
     RESET_MATCH,
-    /** Of two storages of a member the living one is that which acknowledges something newer. */
+    /** If a member shows two storage incarnations, the live one is the first to acknowledge a later entry. */
     LIVING_STORAGE,
     /** Only admitted members are read by a promotion. */
     READ_ADMITTED,
@@ -79,7 +79,7 @@ enum ProtocolRule {
     FORK_ABOVE_LOG,
     /** A tail of a newer lineage wins over a longer one of an older. */
     NEWEST_LINEAGE_FIRST,
-    /** P3: a lineage that went on is newer than a fork of it that failed. */
+    /** P3: a lineage that continued ranks above a failed fork of it. */
     STANDS_IN_LINEAGE,
     /** Agents and stores remember their highest epoch across a crash. */
     AGENT_REMEMBERS,
@@ -91,24 +91,24 @@ enum ProtocolRule {
     LEASE_DRIFT,
     /** P3: no automatic takeover before t_down. */
     DOWN_TIME,
-    /** P3: what was heard before a late tick may have been heard just now. */
+    /** P3: a contact is dated at the next tick, so that a late tick does not overstate the silence. */
     LATE_TICK,
-    /** P3: who leads beside the active site hands the lead back when that is heard again. */
+    /** P3: a leader outside the active site hands leadership back when that site is reachable again. */
     LEAD_GOES_BACK,
     /** P3: the witness must have lost the other site, too. */
     WITNESS_AGREES,
-    /** P3: the witness's word counts for the question it was asked. */
+    /** P3: the witness's answer counts only for the request and term that it answers. */
     FRESH_AGREEMENT,
-    /** P3: the policy auto-failover-requires. */
+    /** P3: an automatic failover obeys {@code auto-failover-requires}. */
     AUTO_REQUIRES,
-    /** A new site gets its keys when every other member has it on disk. */
+    /** A new site gets its keys only after every other member has saved an MBR that lists it. */
     KNOWN_BEFORE_JOIN,
-    /** A site goes when every member has on disk that it leaves. */
+    /** A site is removed only after every member has saved an MBR that marks it as leaving. */
     KNOWN_BEFORE_REMOVAL,
-    /** A site that leaves takes over no more, not even by force. */
+    /** A site that is being removed cannot take over, even by force. */
     LEAVING_STAYS_PASSIVE,
-    /** A log that is applied again after a start does not bring older members back. */
+    /** Replaying the log after a restart does not restore an older membership. */
     SITES_NEVER_GO_BACK,
-    /** An MBR file of an epoch that has lost takes the MBR of the one that has won. */
+    /** An MBR file from an epoch that lost a failover race is replaced by the winning epoch's MBR. */
     LOST_MBR_YIELDS
 }

@@ -5,22 +5,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A member's view, in profile P3, of its lineage's Raft group and of its contacts.
- * Nothing of it is durable. {@link #NONE} in P2.
+ * A member's view, in profile P3, of its lineage's Raft group and of its contacts. Not persisted. {@link #NONE} in P2.
  *
- * @param stretched whether the group's voters stand at both sites and the witness, so that no place
- *     has a majority alone; a lineage that was forked by force has its own site's voters only, and
- *     follows the rules of P2 until the others are adopted
- * @param term in which this member leads; 0 while it does not
- * @param leader who leads, as far as known; empty text for nobody
- * @param leadingMillis since when this member leads
- * @param leaseLeftMillis how long it may still command; counted down by ticks, so a shell that has
- *     not ticked for that long must not command either
- * @param upMillis time since the start
- * @param heard member to {@code upMillis} of the first tick after its last sign of life; more than
- *     {@code upMillis} until that tick
- * @param question number of the last question to the witness
- * @param backupsProtected whether the applied cluster state says SYNC, and that every completed backup is DR_PROTECTED
+ * @param stretched whether the voters span both sites and the witness, so that none has a majority alone. A lineage forked by
+ *     force has only its own site's voters, and follows the rules of P2 until the others are added
+ * @param term the term in which this member leads; 0 if it does not
+ * @param leader the known leader; empty for none
+ * @param leadingMillis how long this member has led
+ * @param leaseLeftMillis how long it may still issue commands. Only ticks count it down, so a caller that has not ticked for
+ *     that long must stop too
+ * @param upMillis the time since startup
+ * @param heard by member, {@code upMillis} at the first tick after its last contact; larger than {@code upMillis} until that
+ *     tick
+ * @param question the number of the last request to the witness
+ * @param backupsProtected whether replication is SYNC and every completed backup is DR_PROTECTED
  */
 public record RaftGroupView(
         boolean stretched,
@@ -34,25 +32,23 @@ public record RaftGroupView(
         boolean backupsProtected) {
     private static final long SINCE_THE_LAST_TICK = Long.MAX_VALUE;
 
-    /** For P2: no group that decides anything. */
+    /** The view without a witness (P2), where Raft leadership decides no roles. */
     public static final RaftGroupView NONE =
             new RaftGroupView(false, 0, "", 0, 0, 0, Map.of(), 0, false);
 
-    /** For a start in P3: nothing is known yet. */
+    /** The view at startup with a witness (P3), before anything is known. */
     static final RaftGroupView UNKNOWN =
             new RaftGroupView(true, 0, "", 0, 0, 0, Map.of(), 0, false);
 
-    /** Copies the map. */
     public RaftGroupView {
         heard = Map.copyOf(heard);
     }
 
-    /** Whether this member leads the group. */
     public boolean leading() {
         return term > 0;
     }
 
-    /** How long none of these members has given a sign of life; since the start, when never. */
+    /** Returns the time since any of these members was last heard from, or since startup if none was. */
     public long silenceMillis(Set<String> members) {
         long last = 0;
         for (String member : members) {
@@ -96,7 +92,7 @@ public record RaftGroupView(
                 backupsProtected);
     }
 
-    /** What was heard since the last tick may have been heard just now: a tick can be late. */
+    /** Stamps the contacts since the last tick with the given time. A tick can be late, so they may have just occurred. */
     private Map<String, Long> dated(long now) {
         if (!heard.containsValue(SINCE_THE_LAST_TICK)) {
             return heard;

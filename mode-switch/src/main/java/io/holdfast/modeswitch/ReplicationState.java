@@ -4,7 +4,7 @@ package io.holdfast.modeswitch;
 public enum ReplicationState {
     /** Writes are acknowledged PROTECTED. */
     SYNC,
-    /** The peer is silent for too long; no UNPROTECTED acknowledgement before that is committed. */
+    /** The peer has been silent for too long. No write is acknowledged as UNPROTECTED until ASYNC is committed. */
     ASYNC_WAIT,
     /** Writes are acknowledged UNPROTECTED: the RPO is at risk. */
     ASYNC,

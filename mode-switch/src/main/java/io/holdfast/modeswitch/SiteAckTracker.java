@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>its storage has passed its barrier: it has everything that the leader's log held when the leader first heard of it. Without
  *       the barrier a promotion could read it instead of a member that holds a protected entry;
  *   <li>no other storage of the same member may be the current one. A member that shows up with another incarnation has lost its
- *       storage, or its lost one is heard late: incarnations have no order. Neither counts, at once, until one acknowledges an
- *       entry that was appended after that moment, which no lost storage can. The others are then retired. Where nobody writes, the
+ *       storage, or a message of the lost one arrives late: incarnations have no order. Neither counts, at once, until one acknowledges an
+ *       entry that was appended after that moment, which no lost storage can. The others are then retired. On an idle cluster, the
  *       leader has to append something: {@link #waitsForEntry};
  *   <li>it has promised no higher epoch: such a member is joining another lineage.
  * </ul>
  *
- * <p>So every member begins behind a barrier, and {@link #admit} is for those known to be whole: the
+ * <p>So every member begins behind a barrier, and {@link #admit} is for those known to be complete: the
  * first members of a lineage that this leader has seeded.
  */
 public final class SiteAckTracker {
@@ -43,12 +43,12 @@ public final class SiteAckTracker {
     private final EnabledProtocolRules rules;
     private final Map<String, Member> members = new HashMap<>();
 
-    /** One member: its storages that may be alive, by incarnation, and those that are not. */
+    /** One member's possibly live storages, by incarnation, and its retired ones. */
     private static final class Member {
         final Map<UUID, Storage> storages = new HashMap<>(2);
         final Set<UUID> retired = new HashSet<>(0);
 
-        /** The newest one heard of for the first time; what screens show. */
+        /** The live storage or, while that is unknown, the most recently discovered one. */
         Storage last;
 
         Member(Storage first) {
@@ -56,7 +56,7 @@ public final class SiteAckTracker {
             storages.put(first.incarnation, first);
         }
 
-        /** Whether it is known which of its storages lives. */
+        /** Whether the member's live storage is known. */
         boolean isSettled() {
             return storages.size() == 1;
         }
@@ -79,33 +79,28 @@ public final class SiteAckTracker {
     /**
      * A member's acknowledgement status.
      *
-     * @param node the member
-     * @param incarnation of its storage, as last heard
-     * @param index acknowledged; -1 for nothing yet
+     * @param incarnation that of its current storage
+     * @param index the highest acknowledged index; -1 for none
      * @param admitted whether it has passed its barrier
-     * @param counts whether it counts for protection now
+     * @param counts whether it currently counts towards protection
      */
     public record Standing(
             String node, UUID incarnation, long index, boolean admitted, boolean counts) {}
 
     /**
-     * An empty tracker that asks the other site only, for a site of one member.
+     * Creates a tracker for a leader that is its site's only member.
      *
-     * @param lineage whose log is acknowledged
-     * @param epoch of the leader; acknowledgements from members that promised more do not count
-     * @param nodes the peer site's members
-     * @param quorum how many of them must have an entry: 1 of 1, 2 of 2 or 2 of 3
+     * @param epoch the leader's epoch; members that have promised a higher one do not count
+     * @param peerQuorum how many of the other site's members must have an entry: 1 of 1, 2 of 2 or 2 of 3
      */
     public SiteAckTracker(UUID lineage, Epoch epoch, Set<String> nodes, int quorum) {
         this(lineage, epoch, nodes, quorum, Set.of(), 0, EnabledProtocolRules.ALL);
     }
 
     /**
-     * An empty tracker.
-     *
-     * @param own the other members of the leader's own site
-     * @param ownQuorum how many of them must have an entry: one less than the site's quorum, since
-     *     the leader has what it commits
+     * @param ownMembers the other members of the leader's site
+     * @param ownQuorum how many of them must have an entry: one less than the site's quorum, since the leader has what it
+     *     commits
      */
     public SiteAckTracker(
             UUID lineage,
@@ -146,12 +141,10 @@ public final class SiteAckTracker {
         this.rules = rules;
     }
 
-    /** Whose log. */
     public UUID lineage() {
         return lineage;
     }
 
-    /** Of the leader. */
     public Epoch epoch() {
         return epoch;
     }
@@ -165,7 +158,7 @@ public final class SiteAckTracker {
         return nodes.contains(node) || own.contains(node);
     }
 
-    /** Lets a member count from the start: it lost nothing of this lineage. */
+    /** Admits a member without a barrier, because it is known to have lost nothing of this lineage. */
     public synchronized void admit(String node, UUID incarnation) {
         if (concerns(node)) {
             members.put(node, new Member(new Storage(incarnation, -1, true)));
@@ -173,7 +166,7 @@ public final class SiteAckTracker {
     }
 
     /**
-     * Enters an acknowledgement; repeated and reordered ones are harmless.
+     * Records an acknowledgement; repeated and reordered ones are harmless.
      *
      * @param leaderLastIndex last entry in the leader's log now, committed or not: the barrier, when
      *     the member's incarnation is new
@@ -234,7 +227,7 @@ public final class SiteAckTracker {
         return other;
     }
 
-    /** What is heard of last is taken for the newest; without {@link ProtocolRule#LIVING_STORAGE} only. */
+    /** Assumes that the last discovered storage is the live one. Used only with {@link ProtocolRule#LIVING_STORAGE} disabled. */
     private static Storage newest(Member member, UUID incarnation, long leaderLastIndex) {
         Storage other = new Storage(incarnation, leaderLastIndex, false);
         member.retired.addAll(member.storages.keySet());
@@ -244,7 +237,7 @@ public final class SiteAckTracker {
         return other;
     }
 
-    /** Only a storage that is alive can have what was appended after the others were last heard of. */
+    /** Retires a member's other storages: only the live one can acknowledge an entry appended after both were seen. */
     private static void settle(Member member, Storage alive) {
         if (!member.isSettled()) {
             member.storages.remove(alive.incarnation);
@@ -263,8 +256,8 @@ public final class SiteAckTracker {
     }
 
     /**
-     * Whether the leader should append an entry, of no consequence: a member has shown two storages, and
-     * only an entry above the leader's last one can tell which of them lives.
+     * Whether the leader should append a no-op: a member has shown two storages, and only a new entry can identify the live
+     * one.
      */
     public synchronized boolean waitsForEntry(long leaderLastIndex) {
         for (Member member : members.values()) {
@@ -275,7 +268,7 @@ public final class SiteAckTracker {
         return false;
     }
 
-    /** Everything up to here survives; -1 for nothing. Falls when a member is wiped. */
+    /** Returns the highest index that survives the loss of either site; -1 for none. Decreases when a member is wiped. */
     public synchronized long protectedIndex() {
         if (!rules.has(ProtocolRule.ACK_OF_OTHER_SITE)) {
             return Long.MAX_VALUE;
@@ -283,12 +276,12 @@ public final class SiteAckTracker {
         return Math.min(reached(nodes, quorum), reached(own, ownQuorum));
     }
 
-    /** Up to here a quorum of the other site has it; -1 for nothing. */
+    /** Returns the highest index that a quorum of the other site has; -1 for none. */
     public synchronized long otherSiteIndex() {
         return reached(nodes, quorum);
     }
 
-    /** Up to here enough other members of the own site have it; no limit where none is needed. */
+    /** Returns the highest index that enough other members of this site have; {@link Long#MAX_VALUE} if none are needed. */
     public synchronized long ownSiteIndex() {
         return reached(own, ownQuorum);
     }
@@ -314,13 +307,13 @@ public final class SiteAckTracker {
         return count < needed ? -1 : indexes[needed - 1];
     }
 
-    /** The storage of a member that lives, as far as known; null when it was not heard of. */
+    /** Returns the incarnation of a member's current storage; null if the member is unknown. */
     synchronized @Nullable UUID incarnationOf(String node) {
         Member member = members.get(node);
         return member == null ? null : member.last.incarnation;
     }
 
-    /** Every member that was heard of or admitted, by name. */
+    /** Returns the status of every known member, sorted by name. */
     public synchronized List<Standing> standings() {
         return members.entrySet().stream()
                 .map(e -> {

@@ -9,25 +9,24 @@ import java.util.Set;
  * so a crash between two effects never announces something untrue.
  */
 public sealed interface SiteEffect {
-    /** Make the promise durable (file and folder), then report {@code PromiseDurable} of oneself. */
+    /** Persist the promise (syncing file and folder), then report {@code PromiseDurable} for this member. */
     record PersistPromise(Epoch epoch, String candidate) implements SiteEffect {}
 
     /**
-     * Make the role durable, before anything of it is visible.
+     * Persist the role before it has any visible effect.
      *
-     * @param role what it is
-     * @param epoch newest epoch of its lineage
-     * @param lineage epoch at which that lineage was opened: in P2 {@code epoch} itself
+     * @param epoch the newest epoch of the member's lineage
+     * @param lineage the epoch that opened the lineage; in P2, {@code epoch} itself
      */
     record PersistRole(SiteRole role, Epoch epoch, Epoch lineage) implements SiteEffect {}
 
     /** Send no SiteAck for lineages below this epoch any more. */
     record CloseAckGate(Epoch epoch) implements SiteEffect {}
 
-    /** Ask the members of both sites what they know, repeatedly while in AWAIT_CONFIRM. */
+    /** Ask the members of both sites for their role and promise, repeatedly while in AWAIT_CONFIRM. */
     record AskConfirmation(Set<String> members, long round) implements SiteEffect {}
 
-    /** Answer a member's question. */
+    /** Answer a member's confirmation request with this member's promise, role and epoch. */
     record SendReport(
             String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
             implements SiteEffect {}
@@ -38,18 +37,18 @@ public sealed interface SiteEffect {
     /** Tell the candidate that the promise is durable here. */
     record GrantPromise(String candidate, Epoch epoch) implements SiteEffect {}
 
-    /** Tell the candidate that another promise stands. */
+    /** Tell the candidate that this member has made a conflicting promise. */
     record RefusePromise(String candidate, Epoch promise) implements SiteEffect {}
 
     /**
-     * Read the whole logs of these members, which have promised, and report {@code TailsRead}. Of each member the log of the
-     * lineage that it stands in, or the newest that it has whole, see {@link LogTailRank}.
+     * Read the log tails of these members, which have promised, and report {@code TailsRead}. Each supplies its current
+     * lineage, or the newest of which it has a complete copy; see {@link LogTailRank}.
      */
     record ReadTails(Epoch epoch, Set<String> members) implements SiteEffect {}
 
     /**
-     * Close this member's Raft groups but that of this lineage; keep them readable. In P3 that lineage may
-     * be older than one that is closed: the member comes back from a fork of its own.
+     * Close all of this member's Raft groups except that of lineage {@code but}, and keep them readable. In P3 that lineage may
+     * be older than a closed one, when the member returns from its own fork.
      */
     record CloseLineage(Epoch but) implements SiteEffect {}
 
@@ -57,8 +56,8 @@ public sealed interface SiteEffect {
     record OpenLineage(Epoch epoch) implements SiteEffect {}
 
     /**
-     * Put the state and every entry of the longest tail that was read into the new lineage. What this
-     * member's own logs have beside it is reported: it promotes, so no T10 will do that.
+     * Seed the new lineage with the state and all entries of the newest tail that was read. Entries that only this member's
+     * logs have are to be reported here, since a promoting member does not reconcile (T10).
      */
     record SeedLineage(Epoch epoch) implements SiteEffect {}
 
@@ -74,13 +73,11 @@ public sealed interface SiteEffect {
             implements SiteEffect {}
 
     /**
-     * Commit EpochChange in the lineage that this member leads, on condition that {@code parent} is still
-     * its epoch (P3). {@code EpochApplied} tells every member; if it certainly failed, nothing is told.
+     * Commit an EpochChange in the lineage that this member leads, provided that {@code parent} is still its epoch (P3). On
+     * success every member gets {@code EpochApplied}; a definite failure is not reported.
      *
-     * @param epoch the new epoch
-     * @param parent epoch that it follows
      * @param kind FORCED, AUTOMATIC or PLANNED
-     * @param coordinator who shall lead
+     * @param coordinator the member that is to lead
      */
     record ChangeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator)
             implements SiteEffect {}
@@ -102,7 +99,7 @@ public sealed interface SiteEffect {
     /** Begin schedules, agent commands and garbage collection in this epoch. */
     record StartServices(Epoch epoch) implements SiteEffect {}
 
-    /** End them; what runs is aborted. */
+    /** Stop schedules, agent commands and garbage collection, aborting running work. */
     record StopServices() implements SiteEffect {}
 
     /** Commit SwitchPrepare and admit no job; let running ones end; then report {@code Drained}. */
@@ -112,13 +109,10 @@ public sealed interface SiteEffect {
     record AwaitBarrier(Epoch epoch) implements SiteEffect {}
 
     /**
-     * Commit an EpochChange that names this site again, in the lineage that a switchover was to leave, on condition that
-     * {@code parent} is still the cluster state's epoch. So the cluster state decides which site goes on. {@code SwitchoverApplied}
-     * tells what it says; asked for repeatedly until then.
+     * Roll back a switchover: commit an EpochChange back to this site in the old lineage, provided that {@code parent} is still
+     * its epoch. The log thus decides which site continues. Repeated until {@code SwitchoverApplied} reports the decision.
      *
-     * @param epoch the new epoch
-     * @param parent epoch of the lineage
-     * @param coordinator this member, which promotes its site then
+     * @param coordinator this member, which then promotes its site
      */
     record TakeBack(Epoch epoch, Epoch parent, String coordinator) implements SiteEffect {}
 
@@ -129,11 +123,10 @@ public sealed interface SiteEffect {
     record BeginReconcile(Epoch epoch) implements SiteEffect {}
 
     /**
-     * Join a lineage. As a new member; but one that it has left before goes on with the log that it closed,
-     * because Raft takes it for the voter that it was (P3).
+     * Join a lineage. A member that left it earlier resumes its archived log, because Raft still counts it as that voter (P3).
      *
-     * @param epoch its newest epoch
-     * @param lineage epoch at which it was opened: in P2 {@code epoch} itself
+     * @param epoch the lineage's newest epoch
+     * @param lineage the epoch that opened it; in P2, {@code epoch} itself
      */
     record JoinLineage(Epoch epoch, Epoch lineage) implements SiteEffect {}
 
@@ -146,14 +139,13 @@ public sealed interface SiteEffect {
     /** Capture the indexes that CATCHUP has to pass, then report {@code CaughtUp} when it has. */
     record CaptureBarrier() implements SiteEffect {}
 
-    /** Tell the operator why not. Certainly nothing was done. */
+    /** Tell the operator why the request was refused or aborted. */
     record Refuse(String reason) implements SiteEffect {}
 
-    /** An event that means nothing in this state, for the log. */
+    /** Log an event that does not apply in the current role. */
     record Ignore(SiteEvent event, SiteRole role) implements SiteEffect {
-        /** A line for the log. */
         public String reason() {
-            return event + " means nothing in " + role;
+            return event + " is ignored in " + role;
         }
     }
 }

@@ -20,48 +20,43 @@ public sealed interface SiteEvent {
     record Booted(
             SiteRole role, Epoch epoch, Epoch lineage, Epoch promise, String promisedTo, long round)
             implements SiteEvent {
-        /** In P2. */
+        /** For P2, where each epoch has its own lineage. */
         public Booted(SiteRole role, Epoch epoch, Epoch promise, String promisedTo, long round) {
             this(role, epoch, epoch, promise, promisedTo, round);
         }
     }
 
-    /** A member of the other site asks what is known here. */
+    /** Another member asks for this member's promise, role and epoch. */
     record ConfirmAsked(String member, long round) implements SiteEvent {}
 
     /**
-     * What a member of any site says about itself, asked or not. Every one is a sign of life, so it must
-     * be told only of an answer to a question that was asked just now.
+     * A member's report on itself. It counts as a sign of life, so it must come from the answer to a request made just now.
      *
-     * @param member who
-     * @param promise its promise
-     * @param role its role
-     * @param epoch epoch of its role
-     * @param lineage epoch at which its lineage was opened: in P2 {@code epoch} itself
-     * @param round of the question that it answers; 0 when nobody asked
+     * @param epoch the epoch of its role
+     * @param lineage the epoch that opened its lineage; in P2, {@code epoch} itself
+     * @param round the round of the confirmation request that it answers; 0 for none
      */
     record PeerReport(
             String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
             implements SiteEvent {}
 
     /**
-     * The operator wants this site active.
+     * The operator requests a failover to this site.
      *
-     * @param force whether they insist although the other site answers, or may have been heard of
-     * @param sights what members of the other site said just now, empty when none answered
+     * @param force whether to proceed even though the other site answers or may be active
+     * @param sights the current answers of the other site's members; empty if none answered
      */
     record OperatorFailover(boolean force, List<Sight> sights) implements SiteEvent {
-        /** Copies the list. */
         public OperatorFailover {
             sights = List.copyOf(sights);
         }
     }
 
-    /** What a member of the other site said when the operator's command asked it. */
+    /** The role and epoch that a member of the other site reported to the operator's command. */
     record Sight(String member, SiteRole role, Epoch epoch) {
         /**
-         * Whether a switchover out of this epoch may name it as coordinator. One that stands by in an older epoch follows no log
-         * that would tell it so, and once the move has begun nobody is active whom it could join.
+         * Whether this member can coordinate a switchover from the given epoch. A standby in an older epoch would never see the
+         * EpochChange, and once the switchover has begun there is no active site for it to join.
          */
         public boolean standsByIn(Epoch active) {
             return role == SiteRole.STANDBY && epoch.equals(active);
@@ -71,34 +66,33 @@ public sealed interface SiteEvent {
     /** A member of the own site collects promises for an epoch. */
     record PromiseAsked(String candidate, Epoch epoch) implements SiteEvent {}
 
-    /** A member, maybe this one, holds this promise on disk, given to this member. */
+    /** A member, possibly this one, has persisted its promise of this epoch to this member. */
     record PromiseDurable(String member, Epoch epoch) implements SiteEvent {}
 
-    /** A member has promised more, or the same to another. */
+    /** A member has promised a higher epoch, or the same epoch to another candidate. */
     record PromiseRefused(String member, Epoch promise) implements SiteEvent {}
 
     /**
-     * The logs of these members were read whole, after their promise for this epoch.
+     * The logs of members that promised this epoch were read.
      *
-     * @param asked the members whose logs were asked for
-     * @param members those of them that gave theirs
-     * @param newest the newest epoch in the longest of them, committed or not: in P3 a change that was never
-     *     applied may be above the attempt
+     * @param asked the members whose logs were requested
+     * @param members the members that supplied theirs
+     * @param newest the newest epoch in the longest log, committed or not; in P3, an unapplied change may exceed the attempt's
+     *     epoch
      */
     record TailsRead(Epoch epoch, Set<String> asked, Set<String> members, Epoch newest)
             implements SiteEvent {
-        /** Copies the sets. */
         public TailsRead {
             asked = Set.copyOf(asked);
             members = Set.copyOf(members);
         }
 
-        /** Everybody who was asked gave a log. */
+        /** For the case that every asked member supplied its log. */
         public TailsRead(Epoch epoch, Set<String> members, Epoch newest) {
             this(epoch, members, members, newest);
         }
 
-        /** In P2, where only a switchover's EpochChange can stand there, and names this attempt. */
+        /** For P2, where a log can only end in a switchover's EpochChange for this very attempt. */
         public TailsRead(Epoch epoch, Set<String> members) {
             this(epoch, members, new Epoch(0, epoch.site()));
         }
@@ -111,8 +105,8 @@ public sealed interface SiteEvent {
     record EpochChangeCommitted(Epoch epoch) implements SiteEvent {}
 
     /**
-     * The EpochChange of a switchover ends the lineage that this member works with, and is applied here; this member may be the one
-     * to promote. Told repeatedly while the machine's epoch is below.
+     * A switchover's EpochChange, which ends this member's lineage, was applied here; this member may be its coordinator.
+     * Repeated while the state machine's epoch is lower.
      */
     record SwitchoverApplied(Epoch epoch, String coordinator) implements SiteEvent {}
 
@@ -120,18 +114,17 @@ public sealed interface SiteEvent {
      * The operator wants the other site active, without loss.
      *
      * @param coordinator member of the other site that shall promote it
-     * @param lagBounded whether chunks and catalog are near enough to end soon
+     * @param lagBounded whether chunks and catalog lag little enough to catch up soon
      * @param silentMembers own members that do not answer
      */
     record OperatorSwitchover(String coordinator, boolean lagBounded, Set<String> silentMembers)
             implements SiteEvent {
-        /** Copies the set. */
         public OperatorSwitchover {
             silentMembers = Set.copyOf(silentMembers);
         }
     }
 
-    /** No job runs any more. */
+    /** All running jobs have ended. */
     record Drained() implements SiteEvent {}
 
     /** The other site has everything up to the end of draining. */
@@ -169,11 +162,11 @@ public sealed interface SiteEvent {
     /** This member leads the lineage's group in this term, and has applied all committed before. */
     record RaftLeading(long term) implements SiteEvent {}
 
-    // ---- only in profile P3
+    // Events of profile P3 only
 
     /**
-     * The Raft group's committed configuration: whether its voters stand at both sites and the witness.
-     * Told at the start, and when it changes; false, too, when this member left or closed the group.
+     * Reports whether the committed voters span both sites and the witness. Sent at startup and on each change; also sent, as
+     * false, when this member leaves or closes the group.
      */
     record GroupShape(boolean stretched) implements SiteEvent {}
 
@@ -183,26 +176,21 @@ public sealed interface SiteEvent {
      */
     record RaftMajority(long term, long ageMillis) implements SiteEvent {}
 
-    /** Another member leads, or nobody that is known (empty text). */
+    /** Another member leads, or no leader is known ({@code leader} is empty). */
     record RaftFollowing(String leader) implements SiteEvent {}
 
     /** An EpochChange was applied here, in the lineage that this member belongs to. */
     record EpochApplied(Epoch epoch, String coordinator) implements SiteEvent {}
 
-    /** What the applied cluster state says about automatic failover. */
+    /** Reports the automatic failover settings in the applied cluster state. */
     record AutoFailover(boolean on, FailoverProfile.Requires requires) implements SiteEvent {}
 
-    /**
-     * What the applied cluster state says about the data.
-     *
-     * @param backupsProtected whether ReplState is SYNC and every completed backup is DR_PROTECTED
-     */
+    /** Reports whether, in the applied cluster state, replication is SYNC and every completed backup is DR_PROTECTED. */
     record DataStanding(boolean backupsProtected) implements SiteEvent {}
 
     /** A member that leads asks the witness whether it has lost these members, too. */
     record WitnessAsked(String candidate, Set<String> lost, long term, long question)
             implements SiteEvent {
-        /** Copies the set. */
         public WitnessAsked {
             lost = Set.copyOf(lost);
         }

@@ -21,7 +21,7 @@ public enum SiteRole {
     PROMOTING,
     /** Knows of a higher epoch; has stopped everything. */
     FENCED,
-    /** Archives what only it had, and joins the new lineage. */
+    /** Archives its divergent entries, and joins the new lineage. */
     RECONCILING,
     /** Votes and stores no backup; never active (profile P3). */
     WITNESS

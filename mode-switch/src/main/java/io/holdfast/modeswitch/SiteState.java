@@ -10,23 +10,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The state of a member's site state machine. Only {@code role}, {@code epoch}, {@code lineage}, {@code promise} and
- * {@code promisedTo} are durable, by the effects that say so; the rest is lost in a crash.
+ * The state of a member's site state machine. Only {@code role}, {@code epoch}, {@code lineage}, {@code promise} and {@code
+ * promisedTo} are persisted, through effects; the rest is lost in a crash.
  *
- * @param config who the members are, and the times
- * @param role what it may do
- * @param epoch newest epoch of the lineage that it belongs to
- * @param lineage epoch at which that lineage was opened: in P2 {@code epoch} itself
- * @param promise highest epoch that it has joined or sealed for
- * @param promisedTo who got that promise; empty text for none
- * @param seen highest epoch or promise heard of anywhere, never below {@code promise}
- * @param round number of this start
- * @param confirmations members of both sites that confirmed in this round
+ * @param epoch the newest epoch of the member's lineage
+ * @param lineage the epoch that opened that lineage; in P2, {@code epoch} itself
+ * @param promise the highest epoch that it has joined or sealed for
+ * @param promisedTo the candidate that got the promise; empty for none
+ * @param highestSeen the highest epoch or promise that it has heard of, never below {@code promise}
+ * @param round identifies this process start
+ * @param confirmations the members of both sites that confirmed in this round
  * @param attempt the promotion or switchover in progress
- * @param replication how the peer follows, while ACTIVE or DRAINING
+ * @param replication the state of replication to the peer, while ACTIVE or DRAINING
  * @param caughtUp whether CATCHUP has passed its barrier
  * @param silentMillis how long the peer has not answered in time
- * @param waitMillis how long the attempt, or the level state of CATCHUP, has lasted
+ * @param waitMillis how long the attempt has lasted, or CATCHUP has been caught up
  * @param group the Raft group, in P3
  */
 public record SiteState(
@@ -45,7 +43,6 @@ public record SiteState(
         long silentMillis,
         long waitMillis,
         RaftGroupView group) {
-    /** Copies the set. */
     public SiteState {
         confirmations = sorted(confirmations);
     }
@@ -56,14 +53,12 @@ public record SiteState(
     }
 
     /**
-     * A change of epoch in progress.
+     * An epoch change in progress.
      *
-     * @param epoch the new one
-     * @param kind what it comes from
-     * @param coordinator who promotes the new site
-     * @param promises own members whose promise for it is durable
-     * @param stage how far it is
-     * @param logs in TAILS, once logs were read and were too few: the members whose log it was
+     * @param epoch the new epoch
+     * @param coordinator the member that promotes the new site
+     * @param promises the members of this site whose promise is durable
+     * @param logs in stage TAILS, after too few logs were read: the members that supplied one
      */
     public record Attempt(
             Epoch epoch,
@@ -72,13 +67,11 @@ public record SiteState(
             Set<String> promises,
             Stage stage,
             Optional<Set<String>> logs) {
-        /** Copies the sets. */
         public Attempt {
             promises = sorted(promises);
             logs = logs.map(SiteState::sorted);
         }
 
-        /** One that begins. */
         Attempt(Epoch epoch, EpochChangeKind kind, String coordinator, Stage stage) {
             this(epoch, kind, coordinator, Set.of(), stage, Optional.empty());
         }
@@ -99,8 +92,8 @@ public record SiteState(
     }
 
     /**
-     * How far an attempt is. Those of a fork belong to SEALING and PROMOTING, those of a takeover in the
-     * same lineage (P3) to STANDBY and PROMOTING, the rest to DRAINING.
+     * The stages of an attempt. A fork passes through SEALING and PROMOTING, a takeover in the same lineage (P3) through
+     * STANDBY and PROMOTING, and a switchover through DRAINING.
      */
     public enum Stage {
         /** Collects promises of own members (SEALING). */
@@ -127,7 +120,7 @@ public record SiteState(
         HANDOVER
     }
 
-    /** A member whose disk has not been read. */
+    /** Returns the initial state, before the persisted role and promise are read. */
     public static SiteState booting(SiteStateMachineConfig config) {
         Epoch none = new Epoch(0, Site.LOCAL);
         return new SiteState(

@@ -82,7 +82,7 @@ final class SiteStateBuilder {
         role = next;
     }
 
-    /** Becomes it, durably. */
+    /** Changes the role to {@code next}, and persists {@code durable} as the role after a restart. */
     void settle(SiteRole next, SiteRole durable) {
         become(next);
         persistRole(durable);
@@ -109,7 +109,7 @@ final class SiteStateBuilder {
         }
     }
 
-    /** Ends the services, where they run. */
+    /** Stops the services if they are running. */
     void stopServices() {
         boolean run =
                 role == SiteRole.ACTIVE
@@ -130,7 +130,7 @@ final class SiteStateBuilder {
         SyncModeTransitions.begin(this);
     }
 
-    /** The epoch that follows, for this site or, in a switchover, for the other. */
+    /** Returns the next epoch owned by the given site: this one or, in a switchover, the other. */
     Epoch next(Site owner) {
         return max(seen, promise)
                 .successor(rules.has(ProtocolRule.EPOCH_CARRIES_SITE) ? owner : Site.LOCAL);

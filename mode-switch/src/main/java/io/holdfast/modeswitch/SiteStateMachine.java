@@ -36,7 +36,7 @@ package io.holdfast.modeswitch;
  * <tr><td>T7</td><td>PROMOTING -> ACTIVE</td><td>TailsRead; LineageOpen; EpochChangeCommitted(e')</td>
  *     <td>CloseLineage, OpenLineage; SeedLineage, CommitEpochChange; PersistRole, StartServices,
  *     CommitReplication(ASYNC)</td></tr>
- * <tr><td></td><td>PROMOTING -> SEALING</td><td>TailsRead: an EpochChange above e' stands in the longest
+ * <tr><td></td><td>PROMOTING -> SEALING</td><td>TailsRead: an EpochChange above e' is in the longest log
  *     (P3)</td><td>as T5, above that one</td></tr>
  * <tr><td></td><td>SEALING, PROMOTING -> STANDBY</td><td>Tick past the limit, PromiseRefused, or
  *     TailsRead of too few logs when everybody has promised</td>
@@ -49,8 +49,8 @@ package io.holdfast.modeswitch;
  *     member; EpochChangeCommitted(e')</td><td>StopServices, PersistPromise(e'), AskPromises;
  *     CommitEpochChange; PersistRole</td></tr>
  * <tr><td>T8c</td><td>DRAINING -> STANDBY; STANDBY</td><td>Tick: every own member's promise is not
- *     collected, or the record does not have the EpochChange, within the limit</td><td>PersistRole; TakeBack
- *     at each Tick, until SwitchoverApplied says which site the record names</td></tr>
+ *     collected, or the cluster state does not have the EpochChange, within the limit</td><td>PersistRole; TakeBack
+ *     at each Tick, until SwitchoverApplied says which site it names</td></tr>
  * <tr><td>T8d</td><td>BOOT, SEALING, PROMOTING -> AWAIT_CONFIRM -> SEALING</td><td>the promotion for a planned
  *     move was interrupted by a crash, or took too long; then PeerReports as in T3 with promise <= e'</td>
  *     <td>AskConfirmation; as T5, in the same e'</td></tr>
@@ -65,7 +65,7 @@ package io.holdfast.modeswitch;
  *     <td>StopServices, PersistPromise, CloseAckGate, PersistRole, GrantPromise</td></tr>
  * <tr><td>R1</td><td>SYNC -> ASYNC_WAIT -> ASYNC</td><td>Tick: the peer silent for degradeMillis;
  *     ReplicationCommitted(ASYNC)</td><td>CommitReplication(ASYNC); AllowUnprotectedAcks</td></tr>
- * <tr><td>R2</td><td>ASYNC -> CATCHUP -> SYNC</td><td>PeerInTime; CaughtUp and level for stableMillis;
+ * <tr><td>R2</td><td>ASYNC -> CATCHUP -> SYNC</td><td>PeerInTime; CaughtUp, lasting for stableMillis;
  *     ReplicationCommitted(SYNC)</td><td>CaptureBarrier; CommitReplication(SYNC)</td></tr>
  * </table>
  *
@@ -109,9 +109,9 @@ public final class SiteStateMachine {
     private SiteStateMachine() {}
 
     /**
-     * One step. Pure: the same state and event give the same decision.
+     * Applies one event. Pure: the same state and event give the same result.
      *
-     * @throws IllegalStateException for a transition that the table does not have, naming both states
+     * @throws IllegalStateException for a role transition that is not in the table
      */
     public static SiteStepResult step(SiteState state, SiteEvent event) {
         return step(state, event, EnabledProtocolRules.ALL);
@@ -130,7 +130,7 @@ public final class SiteStateMachine {
         return d.decision();
     }
 
-    /** Whose word it is; this member's own where nobody else says it. */
+    /** Returns the id of the event's sender; this member's own for a local event. */
     private static String speaker(SiteStateBuilder d, SiteEvent event) {
         return switch (event) {
             case SiteEvent.PeerReport e -> e.member();

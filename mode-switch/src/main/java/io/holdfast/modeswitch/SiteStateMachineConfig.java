@@ -32,13 +32,10 @@ public record SiteStateMachineConfig(
         FailoverProfile profile,
         long revision,
         Optional<Site> leaving) {
-    /** Silence of 10 s degrades (t_degrade). */
     public static final long DEGRADE_MILLIS = 10_000;
 
-    /** 30 s level before SYNC. */
     public static final long STABLE_MILLIS = 30_000;
 
-    /** 60 s for the promises of one's own site. */
     public static final long ATTEMPT_MILLIS = 60_000;
 
     /** Copies the sets and checks the sizes. */
@@ -80,7 +77,7 @@ public record SiteStateMachineConfig(
                 Optional.empty());
     }
 
-    /** Whether this node stands at a site and is none of its members. */
+    /** Whether this is a storage node, which is at a site without being one of its members. */
     boolean isStorageNode() {
         return site != Site.WITNESS && !ownMembers.contains(self);
     }
@@ -110,14 +107,13 @@ public record SiteStateMachineConfig(
                 FailoverProfile.p2());
     }
 
-    /** A configuration of profile P2 with the times of the protocol. */
+    /** Returns a configuration of profile P2 with the default timeouts. */
     public static SiteStateMachineConfig of(
             Site site, String self, Set<String> ownMembers, Set<String> peerMembers) {
         return new SiteStateMachineConfig(
                 site, self, ownMembers, peerMembers, DEGRADE_MILLIS, STABLE_MILLIS, ATTEMPT_MILLIS);
     }
 
-    /** The same in another profile. */
     public SiteStateMachineConfig with(FailoverProfile other) {
         return new SiteStateMachineConfig(
                 site,
@@ -143,12 +139,12 @@ public record SiteStateMachineConfig(
         return (of == Site.DR) == (site == Site.DR) ? ownMembers : peerMembers;
     }
 
-    /** Members of the own site whose promises a promotion needs: 1 of 1, 2 of 2, 2 of 3. */
+    /** Returns how many of this site's members must promise for a promotion: 1 of 1, 2 of 2, 2 of 3. */
     public int ownQuorum() {
         return ownMembers.size() / 2 + 1;
     }
 
-    /** Members of the other site whose word a confirmation needs: 1 of 1, 2 of 2, 2 of 3. */
+    /** Returns how many of the other site's members must confirm a role: 1 of 1, 2 of 2, 2 of 3. */
     public int peerQuorum() {
         return peerMembers.size() / 2 + 1;
     }

@@ -3,13 +3,12 @@ package io.holdfast.modeswitch;
 import java.util.List;
 
 /**
- * The result of one step of a state machine.
+ * The result of one step of the site state machine.
  *
- * @param state its next state; take it only together with the effects
- * @param effects what to do, in this order
+ * @param state the next state, valid only if the effects are executed too
+ * @param effects the actions to execute, in order
  */
 public record SiteStepResult(SiteState state, List<SiteEffect> effects) {
-    /** Copies the list. */
     public SiteStepResult {
         effects = List.copyOf(effects);
     }

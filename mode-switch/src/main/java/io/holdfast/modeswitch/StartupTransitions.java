@@ -62,7 +62,7 @@ final class StartupTransitions {
         }
     }
 
-    /** T2, and T8d: whether a higher epoch is known to anybody. */
+    /** Asks all other members whether they know a higher epoch (T2, T8d). */
     static void ask(SiteStateBuilder d) {
         d.attempt = Optional.empty();
         d.confirmations = Set.of();
@@ -80,8 +80,9 @@ final class StartupTransitions {
             StretchedClusterTransitions.heardOf(d, e.member());
         }
         boolean sameLineage = d.group.stretched() && e.lineage().equals(d.lineage);
-        // Elected in the lineage that it has to join, as it was fenced or has promised, and has not
-        // heard the outcome: its site waits for the lead (P3), so nobody active could tell it.
+        // In P3, this member may have been elected in the lineage that it has yet to join, while
+        // fenced or having promised. The active site then waits for leadership in AWAIT_CONFIRM, so
+        // no ACTIVE member would ever report.
         boolean outside =
                 d.role == SiteRole.FENCED
                         || (d.role == SiteRole.STANDBY && e.epoch().equals(d.promise));
@@ -114,7 +115,7 @@ final class StartupTransitions {
         }
     }
 
-    /** Time passes in AWAIT_CONFIRM. The only member of the only site has nobody to ask. */
+    /** Repeats the confirmation request in AWAIT_CONFIRM. The sole member of a single site needs no answer. */
     static void tick(SiteStateBuilder d) {
         d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
         if (others(d).isEmpty()) {
@@ -129,14 +130,15 @@ final class StartupTransitions {
         if (d.promise.equals(d.epoch)) {
             resume(d);
         } else {
-            // One that took too long may have been promised away: nobody is above, so the next.
+            // A timed-out attempt's epoch may have been promised to another candidate. No higher
+            // one is known, so take the next.
             boolean late = d.waitMillis >= d.config.attemptMillis();
             Epoch next = late ? d.next(d.config.site()) : d.promise;
             PromoteTransitions.seal(d, next, EpochChangeKind.PLANNED);
         }
     }
 
-    /** A quorum of each site, so that it meets the quorum that would have sealed a higher epoch. */
+    /** Requires a quorum of each site, which intersects any quorum that could have sealed a higher epoch. */
     private static boolean confirmed(SiteStateBuilder d) {
         int peers = 0;
         int own = 1;

@@ -35,7 +35,7 @@ final class StorageNodeTransitions {
             case SiteEvent.PromiseAsked e ->
                     d.effects.add(new SiteEffect.RefusePromise(e.candidate(), d.promise));
             case SiteEvent.OperatorFailover _, SiteEvent.OperatorSwitchover _ ->
-                    d.refuse("this is a storage node. Ask another one: holdfast node list");
+                    d.refuse("this is a storage node. Use another node; see: holdfast node list");
             default -> d.ignore(event);
         }
     }

@@ -13,13 +13,14 @@ import java.util.Set;
 final class StretchedClusterTransitions {
     private StretchedClusterTransitions() {}
 
-    // ---- leadership
+    // Leadership
 
     static void shape(SiteStateBuilder d, SiteEvent.GroupShape e) {
         if (!d.config.profile().isP3() || e.stretched() == d.group.stretched()) {
             return;
         }
-        // The leader that committed the configuration led a moment ago: its lease begins.
+        // The leader has just committed this configuration with a majority, so its lease starts
+        // now.
         boolean commands = d.role == SiteRole.ACTIVE || d.role == SiteRole.DRAINING;
         boolean leads = d.group.leading();
         d.group =
@@ -32,7 +33,7 @@ final class StretchedClusterTransitions {
 
     static void leading(SiteStateBuilder d, SiteEvent.RaftLeading e) {
         if (!d.group.stretched() && d.role == SiteRole.ACTIVE) {
-            // What the last leader committed, this one has to say again before it relies on it.
+            // A new leader must commit the replication state itself before relying on it.
             SyncModeTransitions.begin(d);
         }
         if (!d.config.profile().isP3() || d.group.term() == e.term()) {
@@ -53,7 +54,7 @@ final class StretchedClusterTransitions {
         return d.group.silenceMillis(d.config.membersOf(site)) >= d.config.profile().downMillis();
     }
 
-    /** A sign of life. The active site is there again: it gets the lead that it lost. */
+    /** Records a contact, and hands leadership back to the active site if that was unreachable until now. */
     static void heardOf(SiteStateBuilder d, String member) {
         boolean beside =
                 d.role == SiteRole.WITNESS
@@ -75,7 +76,7 @@ final class StretchedClusterTransitions {
         resumeIfOurs(d);
     }
 
-    /** T3. */
+    /** Becomes ACTIVE (T3) if this member holds the lease and its site owns the epoch. */
     private static void resumeIfOurs(SiteStateBuilder d) {
         if (d.role == SiteRole.AWAIT_CONFIRM
                 && d.group.stretched()
@@ -97,7 +98,7 @@ final class StretchedClusterTransitions {
         if (d.at(Stage.WITNESS)) {
             d.attempt = Optional.empty();
         } else if (d.at(Stage.LEASE) || d.at(Stage.TAKEOVER)) {
-            PromoteTransitions.giveUp(d, "this member does not lead the group any more");
+            PromoteTransitions.giveUp(d, "this node is no longer the leader");
         }
     }
 
@@ -114,7 +115,7 @@ final class StretchedClusterTransitions {
         }
     }
 
-    // ---- the change of epoch
+    // Epoch changes
 
     static void epochApplied(SiteStateBuilder d, SiteEvent.EpochApplied e) {
         if (e.epoch().compareTo(d.epoch) <= 0 || d.role == SiteRole.RECONCILING) {
@@ -158,7 +159,11 @@ final class StretchedClusterTransitions {
         }
     }
 
-    /** T5 by an operator, where Raft still has a leader: in the same lineage. @return whether so */
+    /**
+     * Handles a manual failover (T5) within the same lineage, which requires a Raft leader.
+     *
+     * @return true if the failover was started or refused; false if the caller must fork a new lineage
+     */
     static boolean operatorTakesOver(SiteStateBuilder d, SiteEvent.OperatorFailover e) {
         if (!d.group.stretched()) {
             return false;
@@ -193,7 +198,7 @@ final class StretchedClusterTransitions {
         return new Attempt(d.next(d.config.site()), kind, d.config.self(), stage);
     }
 
-    /** The wait for the old leader's lease begins with one's own leadership. */
+    /** The wait for the old leader's lease starts when this member becomes leader. */
     private static boolean leaseOver(SiteStateBuilder d) {
         FailoverProfile profile = d.config.profile();
         long wait =
@@ -216,7 +221,7 @@ final class StretchedClusterTransitions {
                         current.epoch(), d.epoch, current.kind(), current.coordinator()));
     }
 
-    // ---- automatic failover (3.6)
+    // Automatic failover
 
     private static boolean autoGuards(SiteStateBuilder d) {
         FailoverProfile profile = d.config.profile();
@@ -276,7 +281,7 @@ final class StretchedClusterTransitions {
         }
     }
 
-    /** At the witness. */
+    /** Answers, as the witness, whether the given members are unreachable from here too. */
     static void witnessAsked(SiteStateBuilder d, SiteEvent.WitnessAsked e) {
         if (d.role != SiteRole.WITNESS) {
             d.ignore(e);
@@ -286,7 +291,7 @@ final class StretchedClusterTransitions {
         d.effects.add(new SiteEffect.AnswerWitness(e.candidate(), lost, e.term(), e.question()));
     }
 
-    /** The cluster's switch; what is in progress by it ends. */
+    /** Applies the automatic failover setting. Turning it off cancels an attempt that is waiting for the witness. */
     static void autoFailover(SiteStateBuilder d, SiteEvent.AutoFailover e) {
         d.config = d.config.with(d.config.profile().auto(e.on(), e.requires()));
         if (!e.on() && d.at(Stage.WITNESS)) {
@@ -302,10 +307,12 @@ final class StretchedClusterTransitions {
             return;
         }
         if (witness && d.group.leading() && !before && hasLost(d, d.epoch.site())) {
-            // It was elected when the active site fell, and could not hand the lead back.
+            // The witness was elected when the active site failed, and could not hand leadership
+            // back.
             d.effects.add(new SiteEffect.PreferSite(d.epoch.site().peer()));
         }
-        // An EpochChange that this term has proposed may be committed by the next: no way back.
+        // Do not step down during a handover: the next term may still commit the proposed
+        // EpochChange.
         if (d.group.leaseLeftMillis() == 0 && !d.at(Stage.HANDOVER)) {
             stepDown(d);
         }

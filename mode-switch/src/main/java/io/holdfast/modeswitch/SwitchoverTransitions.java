@@ -18,12 +18,12 @@ final class SwitchoverTransitions {
             d.refuse(
                     "site "
                             + d.config.leaving().get().word()
-                            + " is being removed; wait for that.");
+                            + " is being removed; wait until that is done.");
         } else if (!d.config.peerMembers().contains(e.coordinator())) {
             d.refuse(
                     "no node of site "
                             + d.config.site().peer().word()
-                            + " stands by to take over. Start "
+                            + " is ready to take over. Start "
                             + String.join(", ", new TreeSet<>(d.config.peerMembers()))
                             + " and wait until status shows STANDBY.");
         } else if (d.replication != ReplicationState.SYNC
@@ -31,9 +31,9 @@ final class SwitchoverTransitions {
             d.refuse(
                     "replication is "
                             + d.replication
-                            + ", and a switchover loses nothing only from SYNC. Wait for it.");
+                            + ", but a switchover requires SYNC. Wait for replication to catch up.");
         } else if (!e.lagBounded()) {
-            d.refuse("chunks or catalog lag too far behind; wait for them.");
+            d.refuse("chunks or catalog lag too far behind; wait for replication to catch up.");
         } else if (!e.silentMembers().isEmpty() && !d.group.stretched()) {
             d.refuse(
                     "nodes of this site do not answer: "
@@ -93,7 +93,7 @@ final class SwitchoverTransitions {
         }
     }
 
-    /** Into a new lineage: every own member has promised. */
+    /** Commits the EpochChange to a new lineage, once every member of this site has promised. */
     static void handOver(SiteStateBuilder d, Attempt current) {
         d.attempt = Optional.of(current.with(Stage.HANDOVER));
         d.effects.add(
@@ -112,8 +112,8 @@ final class SwitchoverTransitions {
     }
 
     /**
-     * The cluster state says who goes on (P2): the other site, or this one, which has taken the move back. This member may be the
-     * one to promote its site.
+     * Follows the log's decision on which site continues (P2): the other, or this one after a rollback. If this member is the
+     * coordinator, it promotes its site.
      */
     static void switchoverApplied(SiteStateBuilder d, SiteEvent.SwitchoverApplied e) {
         boolean ours =
@@ -127,13 +127,14 @@ final class SwitchoverTransitions {
                         && e.coordinator().equals(d.config.self())
                         && d.role == SiteRole.STANDBY;
         if (named && (d.promisedTo.isEmpty() || d.promisedTo.equals(d.config.self()))) {
-            // It had obeyed the epoch of a node that called, and started again before it was told.
+            // The member had adopted this epoch from an incoming call, and restarted before it got
+            // this event.
             PromoteTransitions.seal(d, e.epoch(), EpochChangeKind.PLANNED);
             return;
         }
         if (e.epoch().compareTo(d.promise) <= 0) {
             if (e.epoch().equals(d.promise) && handsOver(d)) {
-                // Theirs for certain: nothing is left to take back.
+                // The handover is committed, so there is nothing to roll back.
                 d.waitMillis = 0;
             } else {
                 d.ignore(e);
@@ -158,11 +159,11 @@ final class SwitchoverTransitions {
         }
     }
 
-    // ---- T8c: the move does not get on
+    // Stalled switchovers (T8c)
 
     /**
-     * Whether this site was active, and a member of it has promised the other site's epoch for a switchover. Whoever that was may
-     * be gone.
+     * Whether this site was active, and has promised the other site's epoch to one of its own members for a switchover. That
+     * member may since have failed.
      */
     static boolean handsOver(SiteStateBuilder d) {
         return !d.group.stretched()
@@ -172,13 +173,13 @@ final class SwitchoverTransitions {
                 && d.config.ownMembers().contains(d.promisedTo);
     }
 
-    /** A start in the midst of it: whether the cluster state has the EpochChange is asked at once. */
+    /** Handles a restart during a handover, by making the next tick attempt the rollback at once. */
     static void interrupted(SiteStateBuilder d) {
         d.settle(SiteRole.STANDBY, SiteRole.STANDBY);
         d.waitMillis = d.config.attemptMillis();
     }
 
-    /** Time passes in DRAINING and STANDBY. */
+    /** Attempts to roll back a handover that has exceeded its time limit (in DRAINING or STANDBY). */
     static void tick(SiteStateBuilder d, long elapsedMillis) {
         if (!handsOver(d) || !d.rules.has(ProtocolRule.TAKE_BACK)) {
             return;

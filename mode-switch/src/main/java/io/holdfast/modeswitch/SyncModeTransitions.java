@@ -61,7 +61,7 @@ final class SyncModeTransitions {
         return d.rules.has(ProtocolRule.CATCHUP_STABLE) ? d.config.stableMillis() : 1;
     }
 
-    /** Time passes in ACTIVE. */
+    /** While ACTIVE, degrades to ASYNC if the peer is silent, and proposes SYNC once it has stayed caught up. */
     static void tick(SiteStateBuilder d, long elapsedMillis) {
         d.silentMillis += elapsedMillis;
         boolean silent = d.silentMillis >= d.config.degradeMillis();

@@ -7,7 +7,7 @@ import java.util.TreeSet;
 
 /**
  * The steps that add or remove the DR site and the witness while the cluster runs. Each step is a new revision of the MBR in the log,
- * and waits until nobody is {@link #behind} the one before. Pure. Why so: ADR 0011.
+ * and waits until the previous one has no {@link #laggingMembers}. Pure. See ADR 0011.
  *
  * <table>
  * <caption>Steps of the active site's leader</caption>
@@ -15,7 +15,7 @@ import java.util.TreeSet;
  * <tr><td>S1</td><td>the MBR lists the new site</td><td>the members of both sites</td></tr>
  * <tr><td>S2</td><td>its nodes get keys; they are adopted like nodes with new disks</td><td>all but these</td></tr>
  * <tr><td>S3</td><td>the MBR says that a site leaves</td><td>the members of both sites</td></tr>
- * <tr><td>S4</td><td>Raft's group goes on without it; then the MBR does</td><td>the members of both sites</td></tr>
+ * <tr><td>S4</td><td>it is removed from the Raft group, then from the MBR</td><td>the members of both sites</td></tr>
  * </table>
  *
  * <p>Nothing waits for the witness, and no removal for a site that an operator has declared lost.
@@ -24,20 +24,20 @@ public final class TopologyChangeSteps {
     private TopologyChangeSteps() {}
 
     /**
-     * What a member has just said of itself.
+     * A member's current report.
      *
-     * @param revision of the MBR that its machine works with
-     * @param promise its highest, read after the revision
+     * @param revision the MBR revision that its state machine uses
+     * @param promise its highest promise, read after the revision
      */
     public record MemberReport(long revision, Epoch promise) {}
 
     /**
-     * The members that the next step waits for, sorted.
+     * Returns the members that the next step waits for, sorted.
      *
-     * @param leader the machine of the member that leads the active site
-     * @param revision the newest in the cluster state
-     * @param heard by member; one that is silent is absent
-     * @param otherSiteToo false while that site is the new one, or is declared lost
+     * @param leader the state of the active site's leader
+     * @param revision the newest MBR revision in the cluster state
+     * @param reports by member, without unreachable ones
+     * @param includeOtherSite false while that site is being added, or is declared lost
      */
     public static Set<String> behind(
             SiteState leader,
@@ -56,12 +56,12 @@ public final class TopologyChangeSteps {
     }
 
     /**
-     * Whether a member's MBR file is of an epoch that has lost. The member has applied that one, and died before it had promised it;
-     * the other site has gone on in a lower one. An MBR of that is known not to be the file's own past when its epoch has the same
-     * number, or its revision is higher: then the file takes it.
+     * Whether a member's MBR file is from an epoch that lost a failover race, and must be replaced. This happens when the
+     * member applied that epoch and crashed before promising it, while the other site continued in a lower one. The applied MBR
+     * cannot be a predecessor of the file if its epoch has the same number, or its revision is higher.
      *
-     * @param applied epoch of the MBR that the member has just applied; lower than that of the file
-     * @param isNewer whether its revision is higher than that of the file
+     * @param applied the epoch of the MBR just applied; lower than the file's
+     * @param isNewer whether its revision is higher than the file's
      */
     public static boolean hasLost(Epoch file, Epoch applied, boolean isNewer, Epoch promise) {
         return applied.equals(promise)
@@ -71,7 +71,8 @@ public final class TopologyChangeSteps {
 
     static void changed(SiteStateBuilder d, SiteStateMachineConfig next) {
         SiteStateMachineConfig before = d.config;
-        // The switch for automatic failover is the record's, and was told before.
+        // Keep the automatic failover setting, which comes from the cluster state in a separate
+        // event.
         d.config =
                 next.with(
                         next.profile()
@@ -79,7 +80,7 @@ public final class TopologyChangeSteps {
                                         before.profile().autoFailover(),
                                         before.profile().requires()));
         if (before.profile().isP3() != next.profile().isP3()) {
-            d.group = RaftGroupView.NONE; // the shell tells when the group is stretched
+            d.group = RaftGroupView.NONE; // GroupShape reports when the group is stretched
         }
         if (d.role == SiteRole.ACTIVE && !before.peerMembers().equals(next.peerMembers())) {
             SyncModeTransitions.begin(d);

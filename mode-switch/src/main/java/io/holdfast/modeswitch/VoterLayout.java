@@ -5,13 +5,10 @@ public final class VoterLayout {
     private VoterLayout() {}
 
     /**
-     * Whether one more member of the passive site may become a voter now. Two of three do, of fewer none;
-     * and never before the active site would keep a majority of its own beside it. Otherwise it listens:
-     * it follows, and acknowledges, all the same.
+     * Whether one more member of the passive site may become a voter. Two of three vote, and none of a smaller site; the active
+     * site must always keep a majority alone. Other members are listeners, which still replicate and acknowledge.
      *
-     * @param passiveMembers how many members the passive site has
-     * @param activeVoters how many members of the active site vote
-     * @param passiveVoters how many others of the passive site do
+     * @param passiveVoters how many other members of the passive site vote
      */
     public static boolean passiveMayVote(int passiveMembers, int activeVoters, int passiveVoters) {
         return passiveMembers >= 3 && passiveVoters + 1 < activeVoters;

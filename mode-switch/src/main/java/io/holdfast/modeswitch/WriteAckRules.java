@@ -20,13 +20,13 @@ package io.holdfast.modeswitch;
  * acknowledgement or for that entry, whichever comes first.
  */
 public enum WriteAckRules {
-    /** Not yet. */
+    /** No answer yet; keep waiting. */
     WAIT,
     /** The write survives the loss of either site. */
     PROTECTED,
     /** The write is lost with this site, unless the other one acknowledges it later. */
     UNPROTECTED,
-    /** It stands in this site's log, and nothing may be promised about it. */
+    /** The write is in this site's log, but its durability cannot be promised. */
     UNKNOWN;
 
     /** How long a write waits for the other site while the cluster state says ASYNC anyway (t_sync). */
@@ -42,25 +42,20 @@ public enum WriteAckRules {
 
     /** This member's leadership status in the write's lineage. */
     public enum Lead {
-        /** It leads, and may command. */
+        /** This member leads, and may issue commands. */
         COMMANDS,
-        /**
-         * It leads, and no majority has answered it lately (P3): it commands again with the next answer,
-         * or finds out that it has lost the lead.
-         */
+        /** This member leads, but its lease has expired (P3). It will either renew the lease or learn that it lost leadership. */
         LAPSED,
-        /** It does not lead, or may not command there again. */
+        /** This member does not lead, or may no longer issue commands in that lineage. */
         LOST
     }
 
     /**
-     * The answer now.
+     * Decides the current answer to a write.
      *
      * @param acknowledged whether a quorum of each site has acknowledged the write's index
-     * @param lead how this member stands now to the lineage that the write is in
-     * @param replication how this member's machine says that the other site stands
-     * @param policy that binds now
-     * @param waitedMillis since the write was committed
+     * @param policy the ack policy in force
+     * @param waitedMillis the time since the write was committed
      */
     public static WriteAckRules of(
             boolean acknowledged,

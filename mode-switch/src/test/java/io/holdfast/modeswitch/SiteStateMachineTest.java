@@ -323,7 +323,7 @@ class SiteStateMachineTest {
         assertThat(
                         synced().on(new SiteEvent.OperatorSwitchover("nobody", true, Set.of()))
                                 .refusal())
-                .contains("no node of site dr stands by to take over. Start d1 ");
+                .contains("no node of site dr is ready to take over. Start d1 ");
         synced().on(new SiteEvent.OperatorSwitchover("d1", false, Set.of()))
                 .expect(SiteRole.ACTIVE, "Refuse")
                 .on(new SiteEvent.OperatorSwitchover("d1", true, Set.of("l2")))
