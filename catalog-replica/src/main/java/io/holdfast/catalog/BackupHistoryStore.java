@@ -15,36 +15,34 @@ import java.util.Map;
  * 1970.
  */
 public interface BackupHistoryStore {
-    /** How long a day is. */
     long DAY_MICROS = 86_400_000_000L;
 
-    /** The day of a time. */
     static long day(long epochMicros) {
         return Math.floorDiv(epochMicros, DAY_MICROS);
     }
 
-    /** Durably records up to {@link CatalogDatabase#MAX_BATCH} of each. Idempotent. */
+    /** Durably records up to {@link CatalogDatabase#MAX_BATCH} runs, and as many fill levels. Idempotent. */
     void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException;
 
     /** Runs one history query; the methods below build them. */
     ReadHistoryReply readHistory(ReadHistoryRequest.Builder question) throws RemoteException;
 
-    /** Which database this is; reads no table. */
+    /** Returns the database's id, without reading any table. */
     default String incarnation() throws RemoteException {
         return readHistory(about(0)).getDatabase();
     }
 
-    /** For each day that has runs, a number that changes with them. */
+    /** Returns a checksum of the runs of each day that has any. */
     default Map<Long, Long> digests(long firstDay) throws RemoteException {
         return readHistory(about(firstDay).setDigests(true)).getDigestsMap();
     }
 
-    /** One day of each client. */
+    /** Returns each client's totals for one day. */
     default List<HistorySum> sums(long day) throws RemoteException {
         return readHistory(about(day).setSums(true)).getSumsList();
     }
 
-    /** Each day of one client, or of a few. */
+    /** Returns the daily totals of one or a few clients. */
     default List<HistorySum> sums(List<String> clients, long firstDay) throws RemoteException {
         return readHistory(
                         about(firstDay)
@@ -53,27 +51,27 @@ public interface BackupHistoryStore {
                 .getSumsList();
     }
 
-    /** Of each of these clients, or else of all, from a time until the end of the next day. */
+    /** Returns each client's totals from a time until the end of the next day. An empty {@code clients} means all. */
     default List<HistorySum> sumsSince(long micros, List<String> only) throws RemoteException {
         return readHistory(about(0).setSumsSinceMicros(micros).addAllOnly(only)).getSumsList();
     }
 
-    /** The next runs of these clients, or else of all, in the order in which this database has learnt of them. */
+    /** Returns the next page of runs, in the order in which this database recorded them. An empty {@code clients} means all. */
     default List<HistoryRun> runsAfter(long seq, List<String> only) throws RemoteException {
         return readHistory(about(0).setRunsAfterSeq(seq).addAllOnly(only)).getRunsList();
     }
 
-    /** The next runs of a day; the first ones after an empty run, none after the last. */
+    /** Returns the next page of a day's runs. Pass an empty run for the first page; an empty page marks the end. */
     default List<HistoryRun> runs(long day, HistoryRun after) throws RemoteException {
         return readHistory(about(day).setRunsAfter(after)).getRunsList();
     }
 
-    /** How full the stores were, oldest first. */
+    /** Returns the stores' daily fill levels, oldest first. */
     default List<StoreFill> fills(long firstDay) throws RemoteException {
         return readHistory(about(firstDay).setFills(true)).getFillsList();
     }
 
-    /** How many pieces each of these clients, or else of all, has now, and its newest. */
+    /** Returns each client's current piece count and newest piece. An empty {@code clients} means all. */
     default List<ClientPieces> piecesByClient(List<String> only) throws RemoteException {
         return readHistory(about(0).setPieces(true).addAllOnly(only)).getPiecesList();
     }

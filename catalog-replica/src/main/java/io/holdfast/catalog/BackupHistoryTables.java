@@ -23,9 +23,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The tables {@code history_*}, in SQL that both databases understand. Callers bring the transaction. */
+/** The tables {@code history_*}, in SQL that both databases understand. Callers provide the transaction. */
 final class BackupHistoryTables {
-    /** What one run counts at most: agents tell the number, and no sum may run over. */
+    /** Caps the values of one run, because agents report them and sums must not overflow. */
     private static final long MOST_BYTES = 1L << 47;
 
     private static final String SUMS =
@@ -53,7 +53,7 @@ final class BackupHistoryTables {
         T of(ResultSet row) throws SQLException;
     }
 
-    /** Refuses what does not fit into the tables. */
+    /** Refuses a request that is too large, or whose values do not fit the tables. */
     static void check(AddHistoryRequest news) throws CatalogException.Refused {
         boolean fits =
                 Math.max(news.getRunsCount(), news.getFillsCount()) <= CatalogDatabase.MAX_BATCH
@@ -80,7 +80,7 @@ final class BackupHistoryTables {
         }
     }
 
-    /** Takes what is news, and sums up the days again that it belongs to. */
+    /** Stores new or updated runs and fill levels, and recomputes the totals of the affected days. */
     AddHistoryReply add(AddHistoryRequest news) {
         Set<List<Object>> changed = new HashSet<>();
         long seq = query("SELECT MAX(seq) FROM history_run", row -> row.getLong(1)).getFirst();
@@ -138,7 +138,7 @@ final class BackupHistoryTables {
                 ByteBuffer.wrap(CatalogCodec.hash(run.getJob() + run.getOutcomeValue())).getInt());
     }
 
-    /** Answers all but the question for pieces, which {@link PieceCountCache} does. */
+    /** Answers every query except piece counts, which {@link PieceCountCache} serves. */
     ReadHistoryReply.Builder read(ReadHistoryRequest asked) {
         ReadHistoryReply.Builder reply = ReadHistoryReply.newBuilder();
         long day = asked.getDay();
@@ -190,7 +190,7 @@ final class BackupHistoryTables {
                         micros));
     }
 
-    /** The runs of a client are found by its days: they have no index of their own. */
+    /** Finds a client's runs through {@code history_day}, because runs have no index by client. */
     private List<HistoryRun> learnt(long after, List<String> only) {
         return query(
                 (only.isEmpty()
@@ -284,7 +284,7 @@ final class BackupHistoryTables {
                 values);
     }
 
-    /** The second column of each row, by its key. */
+    /** Returns the second column of each row, by the row's key. */
     private <K> Map<K, Long> numbers(String sql, Row<K> key, Object... values) {
         return query(sql, row -> Map.entry(key.of(row), row.getLong(2)), values).stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));

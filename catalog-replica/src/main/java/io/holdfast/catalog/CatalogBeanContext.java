@@ -25,7 +25,11 @@ final class CatalogBeanContext {
 
     private CatalogBeanContext() {}
 
-    /** Starts it, and brings the tables to this version. @throws IOException as {@link CatalogDatabase#open} */
+    /**
+     * Starts the context, and migrates the schema.
+     *
+     * @throws IOException as {@link CatalogDatabase#open}
+     */
     static ApplicationContext start(CatalogDatabaseConfig config, String settings)
             throws IOException {
         ApplicationContext context =
@@ -84,7 +88,7 @@ final class CatalogBeanContext {
         return url + SQLITE_SETTINGS + config.lockTimeout().toMillis() + settings;
     }
 
-    /** The pool itself, without the wrapper that knows of transactions. */
+    /** Returns the connection pool without its transaction-aware wrapper. */
     static DataSource dataSource(ApplicationContext context) {
         return DelegatingDataSource.unwrapDataSource(
                 context.getBean(DataSource.class, Qualifiers.byName(NAME)));

@@ -5,10 +5,10 @@ import java.util.UUID;
 
 /** The change that one outbox entry carries. */
 public sealed interface CatalogChange {
-    /** The data piece it is about. */
+    /** Returns the id of the affected piece. */
     UUID piece();
 
-    /** The row that it writes; empty when it writes none. */
+    /** Returns the row that the change writes, if any. */
     default Optional<CatalogRow> written() {
         return Optional.empty();
     }
@@ -26,7 +26,7 @@ public sealed interface CatalogChange {
         }
     }
 
-    /** The piece is no longer wanted. */
+    /** The piece was marked as deleted. */
     record Forgotten(Tombstone tombstone) implements CatalogChange {
         @Override
         public UUID piece() {
@@ -34,10 +34,10 @@ public sealed interface CatalogChange {
         }
     }
 
-    /** A row that belongs into another catalog than the one it is sent to: it is passed over there. */
+    /** A placeholder for a row that belongs to another catalog; the receiver skips it. */
     record Elsewhere(UUID piece) implements CatalogChange {}
 
-    /** The row was read back from the cluster state, or from its PIECE frame; it yields to what a receiver knows already. */
+    /** A row rebuilt from the cluster state or its PIECE frame. It never replaces a row that the receiver has. */
     record Rebuilt(CatalogRow row) implements CatalogChange {
         @Override
         public UUID piece() {

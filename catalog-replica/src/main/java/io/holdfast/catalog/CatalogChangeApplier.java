@@ -27,7 +27,7 @@ final class CatalogChangeApplier {
         this.database = database;
     }
 
-    /** Locks the fence row until the commit; refuses a lower epoch than the row has, and notes a higher one. */
+    /** Locks the fence row until the commit. Refuses an epoch lower than the row's, and stores a higher one. */
     void begin(Epoch given) throws CatalogException {
         if (tables.fence().lock() != 1) {
             throw new IllegalStateException("Table fence has lost its row");
@@ -51,12 +51,12 @@ final class CatalogChangeApplier {
         committing = true;
     }
 
-    /** The newest entry of the outbox, those of this write included. */
+    /** Returns the newest outbox sequence number, including this write's entries. */
     long lastSeq() {
         return lastSeq;
     }
 
-    /** The clients whose pieces it has changed. */
+    /** Returns the clients whose pieces this write has changed. */
     Set<String> clients() {
         return clients;
     }
@@ -66,12 +66,12 @@ final class CatalogChangeApplier {
         return committing;
     }
 
-    /** Notes why the write failed, before the rollback can hide that behind a failure of its own. */
+    /** Records why the write failed, before a failing rollback can mask it. */
     void failed(RuntimeException e) {
         failure = e;
     }
 
-    /** The noted failure, or {@code thrown} when there is none. */
+    /** Returns the recorded failure, or {@code thrown} if there is none. */
     RuntimeException failureOr(RuntimeException thrown) {
         return failure == null ? thrown : failure;
     }
@@ -142,7 +142,11 @@ final class CatalogChangeApplier {
         }
     }
 
-    /** Applies an entry. @return why it cannot be; null when it is */
+    /**
+     * Applies an entry.
+     *
+     * @return null on success, otherwise the reason for the failure
+     */
     private @Nullable String change(OutboxEntry entry) {
         try {
             switch (entry.change()) {
@@ -181,7 +185,7 @@ final class CatalogChangeApplier {
                                         0, Math.min(why.length(), CatalogColumnLimits.REASON))));
     }
 
-    /** Puts a row where there is none, or over a rebuilt one. False: it is there already. */
+    /** Inserts a row, or replaces a rebuilt one. Returns false if the row is already there. */
     boolean place(CatalogRow row, boolean rebuilt) throws CatalogException {
         CatalogColumnLimits.check(row);
         String id = row.piece().toString();

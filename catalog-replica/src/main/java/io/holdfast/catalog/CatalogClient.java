@@ -75,13 +75,12 @@ public final class CatalogClient implements BackupHistoryStore {
      * @param lastSeq the newest durable entry there is
      */
     public record OutboxPage(UUID database, List<OutboxEntry> entries, long lastSeq) {
-        /** Copies the list. */
         public OutboxPage {
             entries = List.copyOf(entries);
         }
     }
 
-    /** {@link CatalogDatabase#record}. */
+    /** Calls {@link CatalogDatabase#record} remotely. */
     public long record(CatalogRow row) throws RemoteException {
         RecordRequest request =
                 RecordRequest.newBuilder()
@@ -91,7 +90,7 @@ public final class CatalogClient implements BackupHistoryStore {
         return call(() -> stub().record(request)).getSeq();
     }
 
-    /** {@link CatalogDatabase#get}. */
+    /** Calls {@link CatalogDatabase#get} remotely. */
     public Optional<CatalogPiece> get(UUID piece) throws RemoteException {
         GetRequest request =
                 GetRequest.newBuilder()
@@ -116,7 +115,7 @@ public final class CatalogClient implements BackupHistoryStore {
                                         : Optional.empty())));
     }
 
-    /** {@link CatalogDatabase#list}. */
+    /** Calls {@link CatalogDatabase#list} remotely. */
     public CatalogPage list(CatalogFilter filter, Optional<PageToken> after, int limit)
             throws RemoteException {
         ListRequest.Builder request =
@@ -139,7 +138,7 @@ public final class CatalogClient implements BackupHistoryStore {
         return newest(filter, Integer.MAX_VALUE);
     }
 
-    /** The newest pieces, at most so many, from as many pages as that takes. */
+    /** Returns up to {@code limit} of the newest matching pieces, fetching as many pages as needed. */
     public List<CatalogPiece> newest(CatalogFilter filter, int most) throws RemoteException {
         List<CatalogPiece> all = new ArrayList<>();
         Optional<PageToken> next = Optional.empty();
@@ -152,7 +151,7 @@ public final class CatalogClient implements BackupHistoryStore {
         return all;
     }
 
-    /** {@link CatalogDatabase#forget}. */
+    /** Calls {@link CatalogDatabase#forget} remotely. */
     public long forget(UUID piece, String reason) throws RemoteException {
         ForgetRequest request =
                 ForgetRequest.newBuilder()
@@ -163,7 +162,7 @@ public final class CatalogClient implements BackupHistoryStore {
         return call(() -> stub().forget(request)).getSeq();
     }
 
-    /** {@link CatalogDatabase#readOutbox}; fewer entries than {@code limit} above 4 MiB. */
+    /** Calls {@link CatalogDatabase#readOutbox} remotely. Returns fewer than {@code limit} entries if they exceed 4 MiB. */
     public OutboxPage readOutbox(long after, int limit) throws RemoteException {
         ReadOutboxRequest request =
                 ReadOutboxRequest.newBuilder()
@@ -180,10 +179,10 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     /**
-     * {@link CatalogDatabase#apply}.
+     * Calls {@link CatalogDatabase#apply} remotely.
      *
-     * @throws RemoteException.Unavailable also while a piece is not durable there: what precedes it is
-     *     applied; send the same batch again
+     * @throws RemoteException.Unavailable also while a piece is not durable there; earlier entries are applied, and the same
+     *     batch must be sent again
      */
     public long apply(UUID origin, List<OutboxEntry> batch) throws RemoteException {
         ApplyRequest.Builder request =
@@ -194,7 +193,10 @@ public final class CatalogClient implements BackupHistoryStore {
         return call(() -> stub().apply(request.build())).getAppliedSeq();
     }
 
-    /** {@link CatalogDatabase#rebuildFrom}, in as many messages as the rows need: agents decide how long theirs are. */
+    /**
+     * Calls {@link CatalogDatabase#rebuildFrom} remotely, splitting large requests, since agents control the size of their
+     * rows.
+     */
     public long rebuild(List<CatalogRow> rows) throws RemoteException {
         RebuildRequest.Builder request = RebuildRequest.newBuilder().setContext(contexts.get());
         rows.forEach(row -> request.addRows(CatalogCodec.row(row)));
@@ -205,7 +207,7 @@ public final class CatalogClient implements BackupHistoryStore {
         return call(() -> stub().rebuild(request.build())).getAdded();
     }
 
-    /** {@link CatalogDatabase#copy}, at most {@link CatalogDatabase#MAX_BATCH} pieces. */
+    /** Calls {@link CatalogDatabase#copy} remotely, for at most {@link CatalogDatabase#MAX_BATCH} pieces. */
     public int copy(UUID origin, List<CatalogPiece> pieces, OptionalLong upTo)
             throws RemoteException {
         CopyRequest.Builder request =
@@ -220,7 +222,7 @@ public final class CatalogClient implements BackupHistoryStore {
         return call(() -> stub().copy(request.build())).getWaiting();
     }
 
-    /** {@link CatalogDatabase#sweep}, at most {@link CatalogDatabase#MAX_BATCH} pieces. */
+    /** Calls {@link CatalogDatabase#sweep} remotely, for at most {@link CatalogDatabase#MAX_BATCH} pieces. */
     public List<UUID> sweep(List<UUID> pieces, long outboxUpTo, Optional<UUID> after)
             throws RemoteException {
         SweepRequest.Builder request =
@@ -234,7 +236,7 @@ public final class CatalogClient implements BackupHistoryStore {
                         .toList());
     }
 
-    /** {@link CatalogDatabase#status}. */
+    /** Calls {@link CatalogDatabase#status} remotely. */
     public CatalogStatus status() throws RemoteException {
         StatusRequest request = StatusRequest.newBuilder().setContext(contexts.get()).build();
         StatusReply reply = call(() -> stub().status(request));
@@ -306,7 +308,7 @@ public final class CatalogClient implements BackupHistoryStore {
         }
     }
 
-    /** An answer of impossible form: what was asked may have been done. */
+    /** Reports a malformed reply as an unknown outcome, since the request may have been executed. */
     private static <T> T read(Supplier<T> reading) throws RemoteException {
         try {
             return reading.get();

@@ -46,7 +46,7 @@ final class CatalogCodec {
                 .build();
     }
 
-    /** Checks the shapes. @throws FormatException naming the field */
+    /** @throws FormatException if a field is malformed */
     static CatalogRow row(PieceRow row) {
         return new CatalogRow(
                 new CatalogRecord(
@@ -80,7 +80,7 @@ final class CatalogCodec {
                 Epoch.decode(tombstone.getEpoch()));
     }
 
-    /** Rows with those of the tombstones that are theirs. */
+    /** Pairs each row with its tombstone, if any. */
     static List<CatalogPiece> pieces(
             List<PieceRow> rows, List<io.holdfast.catalog.proto.v1.Tombstone> forgotten) {
         Map<UUID, Tombstone> tombstones = new HashMap<>();
@@ -213,7 +213,7 @@ final class CatalogCodec {
                 .toList();
     }
 
-    /** SHA-256 of the UTF-8 bytes: what a source is found by, because it is too long for an index. */
+    /** Returns the SHA-256 of the UTF-8 bytes. Sources are looked up by it, because they are too long to index. */
     static byte[] hash(String dataPiece) {
         try {
             return MessageDigest.getInstance("SHA-256")

@@ -49,7 +49,7 @@ import java.util.stream.Stream;
  * <p>Every write is idempotent by piece id, so an unknown outcome is answered by repeating it.
  */
 public final class CatalogDatabase implements AutoCloseable {
-    /** Most entries of a batch, rows of a page. */
+    /** The maximum number of entries in a batch, or rows in a page. */
     public static final int MAX_BATCH = 1000;
 
     private static final int REBUILD_BATCH = 500;
@@ -69,10 +69,10 @@ public final class CatalogDatabase implements AutoCloseable {
     private volatile Consumer<String> broken = why -> {};
 
     /**
-     * Where tests reach in.
+     * Hooks for fault injection in tests.
      *
      * @param settings further settings of an embedded database, each {@code &name=value}
-     * @param step told the name of each step of a write, on the writer's thread
+     * @param step receives the name of each step of a write, on the writer's thread
      */
     record TestHooks(String settings, Consumer<String> step) {
         static final TestHooks NONE = new TestHooks("", step -> {});
@@ -120,7 +120,7 @@ public final class CatalogDatabase implements AutoCloseable {
         return open(config, TestHooks.NONE);
     }
 
-    /** The same, with what a test of bad days puts in between. */
+    /** Opens a database with test hooks. */
     static CatalogDatabase open(CatalogDatabaseConfig config, TestHooks seams) throws IOException {
         DatabaseLock lock = DatabaseLock.take(config);
         ApplicationContext context = null;
@@ -142,14 +142,14 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /**
-     * Tells when the database answers no more until it is opened again, as an embedded one after a
-     * disk error; maybe more than once, on the thread that has found out.
+     * Sets the listener for when the database is unusable until reopened, such as SQLite after a disk error. It may be called
+     * more than once, on the thread that detected the error.
      */
     public void onBroken(Consumer<String> told) {
         broken = told;
     }
 
-    /** The incarnation of this database: made with it, and the origin that others know it by. */
+    /** Returns the id that was generated with this database, and by which others know it as an origin. */
     public UUID incarnation() {
         return database;
     }
@@ -167,26 +167,26 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /**
-     * Leaves a tombstone, durably; the first reason stands.
+     * Durably marks a piece as deleted; a repeat keeps the first reason.
      *
-     * @return its sequence number in the outbox; 0 when the decision had come from another database
-     * @throws CatalogException.NotFound no such piece
+     * @return the outbox sequence number; 0 if the tombstone came from another database
+     * @throws CatalogException.NotFound if there is no such piece
      */
     public long forget(Epoch epoch, UUID piece, String reason) throws CatalogException {
         return write(epoch, tx -> tx.forget(piece, reason));
     }
 
     /**
-     * Applies a batch of another database's outbox, exactly once, durably. An entry that cannot be
-     * applied holds up no other: it is set aside, and tried again whenever it is sent again.
+     * Durably applies a batch of another database's outbox, exactly once. An entry that cannot be applied blocks no other: it
+     * is deferred, and retried whenever it is resent.
      *
-     * @param origin incarnation of that database
-     * @param batch consecutive entries; those that were applied before are skipped
-     * @param gate asked for each piece that is new here, in order. One that is not durable is waited for,
-     *     until a later entry can be applied; then it is set aside. So are many, or long ones, of one client
-     * @return the cursor: all entries up to it are applied or set aside
-     * @throws CatalogException.Refused a gap or a disordered batch; nothing applied
-     * @throws CatalogException.Parked a piece is not durable here; what precedes it is applied
+     * @param origin the incarnation of that database
+     * @param batch consecutive entries; those already applied are skipped
+     * @param presenceCheck queried for each new piece, in order. An entry whose piece is not durable waits until a later entry
+     *     can be applied, and is then deferred. Many or large waiting entries of one client are deferred too
+     * @return the cursor, up to which all entries are applied or deferred
+     * @throws CatalogException.Refused if the batch has a gap or is out of order; nothing is applied
+     * @throws CatalogException.Parked if a piece is not durable here; earlier entries are applied
      */
     public long apply(Epoch epoch, UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
             throws CatalogException {
@@ -241,16 +241,14 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /**
-     * Takes over pieces that another database lists, for a database that cannot follow its outbox from the
-     * beginning: this one is new, or that beginning was swept. Like {@link #rebuildFrom}, but nothing enters
-     * the outbox here, and tombstones come along; may be repeated. A row that disagrees with what is here
-     * is set aside.
+     * Copies one page of another database's pieces, when its outbox cannot be followed from the start because this database is
+     * new or the start was swept. Like {@link #rebuildFrom}, but includes tombstones and writes no outbox entries. Idempotent.
+     * A row that conflicts with an existing one is deferred.
      *
-     * @param pieces a page of them
-     * @param upTo with the last page, when none had waited: the entry of the origin's outbox that was the newest
-     *     before the first page was read; {@link #apply} goes on after it
-     * @return how many were left out because their PIECE frame is not durable here: then the cursor does not
-     *     move, and the whole is to be repeated later
+     * @param upTo given with the last page, if no piece was left out: the origin's newest outbox entry before the first page
+     *     was read, after which {@link #apply} continues
+     * @return how many pieces were left out because their PIECE frame is not durable here; if any, the cursor does not move,
+     *     and the whole copy must be repeated later
      */
     public int copy(
             Epoch epoch,
@@ -283,13 +281,13 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /**
-     * Deletes what nobody needs any more: forgotten pieces whose bytes are gone everywhere, with their
-     * tombstones, and outbox entries that every other database has applied.
+     * Deletes forgotten pieces whose data is gone everywhere, with their tombstones, and outbox entries that every other
+     * database has applied.
      *
-     * @param swept pieces to delete; one without a tombstone stays
-     * @param outboxUpTo the newest entry that everybody has applied; 0 for none. A long outbox goes in steps
-     * @param after whence to list
-     * @return forgotten pieces that are still here, by id, at most {@link #MAX_BATCH}
+     * @param swept the pieces to delete; those without a tombstone are kept
+     * @param outboxUpTo the newest entry that all databases have applied; 0 for none. A long outbox takes several calls
+     * @param after the piece id after which the returned page starts
+     * @return up to {@link #MAX_BATCH} remaining forgotten pieces, sorted by id
      */
     public List<UUID> sweep(Epoch epoch, List<UUID> swept, long outboxUpTo, Optional<UUID> after)
             throws CatalogException {
@@ -328,7 +326,7 @@ public final class CatalogDatabase implements AutoCloseable {
         return write(epoch, _ -> tables.history().add(news));
     }
 
-    /** Answers a question of {@link BackupHistoryStore}. */
+    /** Runs a {@link BackupHistoryStore} query. */
     public ReadHistoryReply readHistory(ReadHistoryRequest question) throws CatalogException {
         return read(() -> tables.history().read(question))
                 .addAllPieces(question.hasPieces() ? counts.of(question.getOnlyList()) : List.of())
@@ -336,7 +334,7 @@ public final class CatalogDatabase implements AutoCloseable {
                 .build();
     }
 
-    /** One piece, also a forgotten one. */
+    /** Returns a piece, even if it has a tombstone. */
     public Optional<CatalogPiece> get(UUID piece) throws CatalogException {
         return read(() ->
                 tables.pieces()
@@ -395,7 +393,7 @@ public final class CatalogDatabase implements AutoCloseable {
             if (after + 1 < first) {
                 throw new CatalogException.Refused(
                         "The outbox of catalog database " + database + " begins at " + first,
-                        "Copy its pieces first, and then go on from there");
+                        "Copy its pieces first, and then continue from there");
             }
             throw new CatalogException.Corrupt(
                     "The outbox of catalog database "
@@ -421,7 +419,7 @@ public final class CatalogDatabase implements AutoCloseable {
         return durableSeq.get();
     }
 
-    /** Which database this is, and how far it has got. */
+    /** Returns the database's identity and replication progress. */
     public CatalogStatus status() throws CatalogException {
         long pieces = counts.of(List.of()).stream().mapToLong(ClientPieces::getPieces).sum();
         return read(() -> {
@@ -445,15 +443,15 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /**
-     * A consistent copy of every piece that is not forgotten, as of one moment, in a new embedded
-     * database of its own; this one is only read. For whoever must not touch it: a rehearsal.
+     * Copies a consistent snapshot of all pieces without a tombstone into a new embedded database, for a rehearsal. This
+     * database is only read.
      *
-     * @param folder empty
-     * @throws IOException when one of the two cannot be used; what was copied is left to the caller
+     * @param folder an empty folder
+     * @throws IOException if either database fails; the caller must remove the partial copy
      */
     public CatalogDatabase copyTo(Path folder) throws IOException {
         CatalogDatabase copy = open(CatalogDatabaseConfig.embedded(folder));
-        // The copy is written by another thread: this one stands in a transaction of this database.
+        // Write the copy on another thread, because this thread is in a transaction of the source.
         try (ExecutorService writer = Executors.newSingleThreadExecutor()) {
             DefaultTransactionDefinition snapshot = new DefaultTransactionDefinition();
             snapshot.setIsolationLevel(
@@ -504,7 +502,7 @@ public final class CatalogDatabase implements AutoCloseable {
         lock.close();
     }
 
-    // ---------------------------------------------------------------- transactions
+    // Transactions
 
     /** What a write does once it holds the lock. */
     private interface Work<T> {
@@ -544,8 +542,8 @@ public final class CatalogDatabase implements AutoCloseable {
         } catch (Abort abort) {
             throw abort.reason;
         } catch (RuntimeException thrown) {
-            // SQLite rolls back by itself, and then what closes the transaction fails: name the
-            // reason.
+            // SQLite rolls back by itself, which makes the manager's rollback fail. Report the
+            // original cause.
             RuntimeException e = transaction.failureOr(thrown);
             tellIfBroken(e);
             if (transaction.committing()) {
@@ -566,7 +564,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     private <T> T read(Read<T> work) throws CatalogException {
         try {
-            // Not declared as reading only: SQLite's driver cannot change that of an open
+            // Not declared read-only: SQLite's driver cannot change that flag on an open
             // connection.
             return transactions.execute(TransactionDefinition.DEFAULT, status -> work.run());
         } catch (RuntimeException e) {
@@ -594,7 +592,7 @@ public final class CatalogDatabase implements AutoCloseable {
         return row.epoch() == NO_EPOCH ? Optional.empty() : Optional.of(Epoch.decode(row.epoch()));
     }
 
-    /** Asks the gate before the transaction: it may be slow, and the lock is everybody's. */
+    /** Runs the presence check before the transaction, because it may be slow and all writers share one lock. */
     private CheckedOutboxBatch gated(UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
             throws CatalogException {
         long cursor = read(() -> tables.cursor(origin));

@@ -6,19 +6,17 @@ import java.time.Duration;
 /**
  * The connection settings of a catalog database.
  *
- * @param jdbcUrl {@code jdbc:sqlite:PATH} or {@code jdbc:mariadb://HOST:PORT/DATABASE}; what Holdfast
- *     needs of further settings it adds
- * @param user the database user; of no meaning to SQLite
- * @param password its password; never logged, absent from {@link #toString()}
- * @param connections most connections at a time, 2 to 64
- * @param lockTimeout how long a write waits for the one before it
+ * @param jdbcUrl {@code jdbc:sqlite:PATH} or {@code jdbc:mariadb://HOST:PORT/DATABASE}; Holdfast appends the settings it needs
+ * @param user ignored by SQLite
+ * @param password never logged, and absent from {@link #toString()}
+ * @param connections the size of the connection pool, 2 to 64
+ * @param lockTimeout how long a write waits for the previous one
  */
 public record CatalogDatabaseConfig(
         String jdbcUrl, String user, String password, int connections, Duration lockTimeout) {
     private static final String SQLITE = "jdbc:sqlite:";
     private static final String MARIADB = "jdbc:mariadb:";
 
-    /** Checks. */
     public CatalogDatabaseConfig {
         if (!jdbcUrl.startsWith(SQLITE) && !jdbcUrl.startsWith(MARIADB)) {
             throw new IllegalArgumentException(

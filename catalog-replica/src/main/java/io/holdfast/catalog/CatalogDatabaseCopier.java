@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * its rows under a new identity (SCHEMA.md, rule 5). A migration interrupted before the switch may be repeated.
  */
 public final class CatalogDatabaseCopier {
-    /** Every table of the schema; one that another refers to stands before it. */
+    /** All tables of the schema, each before those that refer to it. */
     static final List<String> TABLES =
             List.of(
                     "piece",
@@ -46,14 +46,14 @@ public final class CatalogDatabaseCopier {
 
     private CatalogDatabaseCopier() {}
 
-    /** Makes the new database the one that is used, durably. */
+    /** Durably switches the node to the new database. */
     @FunctionalInterface
     public interface Turn {
-        /** Called once, when it has every row. */
+        /** Called once, when the new database has every row. */
         void take() throws IOException;
     }
 
-    /** The rows of a table in any order: how many, and the sum of their hashes. */
+    /** An order-independent checksum of a table: its row count, and the sum of the rows' hashes. */
     private record Sum(long rows, BigInteger hashes) {}
 
     private interface RowConsumer {
@@ -61,12 +61,12 @@ public final class CatalogDatabaseCopier {
     }
 
     /**
-     * Moves it.
+     * Copies the catalog, and switches to the copy.
      *
-     * @param to empty, or left by the same move when it broke off
-     * @param progress told how far it is, in words
-     * @return how many rows each table has
-     * @throws IOException what failed, and which of the two databases is in use
+     * @param to an empty database, or the target of an interrupted run of the same move
+     * @param progress receives progress messages
+     * @return the row count of each table
+     * @throws IOException with a message that says which database is in use
      */
     public static Map<String, Long> move(
             CatalogDatabaseConfig from,
@@ -96,7 +96,7 @@ public final class CatalogDatabaseCopier {
         }
     }
 
-    /** Two addresses may lead to one database: then what is written to the one shows in the other. */
+    /** Fails if both URLs lead to the same database, which a write to one and a read from the other reveals. */
     private static void requireTwo(Connection source, Connection target, CatalogDatabaseConfig to)
             throws SQLException, IOException {
         Sum before = read(source, "fence", _ -> {});
@@ -123,7 +123,7 @@ public final class CatalogDatabaseCopier {
     private static Map<String, Long> copy(
             Connection source, Connection target, Consumer<String> progress) throws SQLException {
         Map<String, Long> rows = new LinkedHashMap<>();
-        target.setAutoCommit(false); // the pool rolls back what is closed without a commit
+        target.setAutoCommit(false); // closing without a commit rolls back
         for (String table : TABLES.reversed()) {
             update(target, "DELETE FROM " + table);
         }

@@ -15,7 +15,7 @@ public abstract sealed class CatalogException extends Exception {
         this.next = next;
     }
 
-    /** What to do next. */
+    /** Returns advice on what to do next. */
     public String next() {
         return next;
     }
@@ -24,7 +24,6 @@ public abstract sealed class CatalogException extends Exception {
     public static final class StaleEpoch extends CatalogException {
         private final Epoch maxEpoch;
 
-        /** Tells both epochs. */
         public StaleEpoch(UUID database, Epoch given, Epoch maxEpoch) {
             super(
                     "Catalog database "
@@ -45,7 +44,6 @@ public abstract sealed class CatalogException extends Exception {
 
     /** Refused: the request cannot be done as it is. */
     public static final class Refused extends CatalogException {
-        /** Says why. */
         public Refused(String message, String next) {
             super(message, next);
         }
@@ -53,7 +51,6 @@ public abstract sealed class CatalogException extends Exception {
 
     /** Refused: no such piece. */
     public static final class NotFound extends CatalogException {
-        /** Names the piece. */
         public NotFound(UUID database, UUID piece) {
             super(
                     "Catalog database " + database + " has no data piece " + piece,
@@ -61,20 +58,18 @@ public abstract sealed class CatalogException extends Exception {
         }
     }
 
-    /** The same piece id with another content, or another thing that must not be. Nothing was changed. */
+    /** The data is inconsistent, such as one piece id with two contents. Nothing was changed. */
     public static final class Corrupt extends CatalogException {
-        /** Says what disagrees with what. */
         public Corrupt(String message, String next) {
             super(message, next);
         }
     }
 
-    /** A batch waits for a piece's bytes. What precedes it in the batch is applied and durable. */
+    /** A batch is waiting for a piece's data to reach this site. Its earlier entries are applied and durable. */
     public static final class Parked extends CatalogException {
         private final UUID piece;
         private final long appliedSeq;
 
-        /** Names the piece and how far the origin is applied. */
         public Parked(UUID origin, UUID piece, long seq, long appliedSeq, String why) {
             super(
                     "Entry "
@@ -105,7 +100,6 @@ public abstract sealed class CatalogException extends Exception {
 
     /** The database could not be used; nothing was changed. Try later. */
     public static final class Unavailable extends CatalogException {
-        /** Wraps the database's complaint. */
         public Unavailable(UUID database, Throwable cause) {
             super(
                     "Catalog database " + database + " could not be used: " + cause.getMessage(),
@@ -116,7 +110,6 @@ public abstract sealed class CatalogException extends Exception {
 
     /** The commit's outcome is not known. Repeat the request: every one is idempotent. */
     public static final class Unknown extends CatalogException {
-        /** Wraps the database's complaint. */
         public Unknown(UUID database, Throwable cause) {
             super(
                     "Catalog database "

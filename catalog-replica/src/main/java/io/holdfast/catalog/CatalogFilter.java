@@ -36,19 +36,19 @@ public record CatalogFilter(
         return ALL;
     }
 
-    /** The same, for one client. */
+    /** Returns a copy restricted to one client. */
     public CatalogFilter ofClient(UUID id) {
         return new CatalogFilter(
                 Optional.of(id), dataPiece, fromMicros, toMicros, originCatalog, includeForgotten);
     }
 
-    /** The same, for one source. */
+    /** Returns a copy restricted to one source. */
     public CatalogFilter ofDataPiece(String source) {
         return new CatalogFilter(
                 client, Optional.of(source), fromMicros, toMicros, originCatalog, includeForgotten);
     }
 
-    /** The same, for backups within {@code [from, to)}. */
+    /** Returns a copy restricted to backup times in {@code [from, to)}, in epoch microseconds. */
     public CatalogFilter between(long from, long to) {
         return new CatalogFilter(
                 client,
@@ -59,7 +59,7 @@ public record CatalogFilter(
                 includeForgotten);
     }
 
-    /** The same, for one origin catalog. */
+    /** Returns a copy restricted to one origin catalog. */
     public CatalogFilter ofOrigin(String catalog) {
         return new CatalogFilter(
                 client, dataPiece, fromMicros, toMicros, Optional.of(catalog), includeForgotten);
@@ -74,7 +74,7 @@ public record CatalogFilter(
                 && (toMicros.isEmpty() || row.backupTimeMicros() < toMicros.getAsLong());
     }
 
-    /** The same, with forgotten pieces. */
+    /** Returns a copy that includes pieces with a tombstone. */
     public CatalogFilter withForgotten() {
         return new CatalogFilter(client, dataPiece, fromMicros, toMicros, originCatalog, true);
     }

@@ -10,7 +10,6 @@ import java.util.Optional;
  * @param next where the next page begins; empty on the last page
  */
 public record CatalogPage(List<CatalogPiece> pieces, Optional<PageToken> next) {
-    /** Copies the list. */
     public CatalogPage {
         pieces = List.copyOf(pieces);
     }

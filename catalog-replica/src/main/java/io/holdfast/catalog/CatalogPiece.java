@@ -5,7 +5,6 @@ import java.util.Optional;
 /**
  * A data piece returned by a catalog query.
  *
- * @param row the row
- * @param forgotten its tombstone, when it is no longer wanted
+ * @param forgotten its tombstone, if it is marked as deleted
  */
 public record CatalogPiece(CatalogRow row, Optional<Tombstone> forgotten) {}

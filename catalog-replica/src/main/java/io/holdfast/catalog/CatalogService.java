@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves one {@link CatalogDatabase} as catalog.proto says. Handlers block on the database; give the
- * server an executor that may block. The database stays the caller's to close.
+ * server an executor that may block. The caller closes the database.
  *
  * <p>The epoch is checked twice: against the process's {@link EpochGuard}, and in the database in the
  * transaction of each write, so that a database that was moved or restored fences by itself.
@@ -69,10 +69,8 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
     private final PiecePresenceCheck gate;
 
     /**
-     * A service for one cluster.
-     *
-     * @param gate whether a piece's frame is durable at this site
-     * @param alarms notified of epochs that nobody can have
+     * @param presenceCheck tests whether a piece's frame is durable at this site
+     * @param alarms notified of impossible epochs
      */
     public CatalogService(
             CatalogDatabase database,
@@ -327,7 +325,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 request.getIncludeForgotten());
     }
 
-    /** A page that fits into a message: a long one ends early, its token says where. */
+    /** Encodes a page, cutting it short if it exceeds the reply size. The page token then points at the cut. */
     private static ListReply page(CatalogPage page) {
         ListReply.Builder message = ListReply.newBuilder();
         int bytes = 0;
@@ -356,7 +354,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
         return asked == 0 ? DEFAULT_LIMIT : asked;
     }
 
-    /** Role, cluster, protocol, epoch. */
+    /** Checks the caller's role, cluster, protocol version and epoch, and returns the epoch. */
     private Epoch admit(Set<String> roles, String call, RequestContext context) {
         PeerIdentity.currentIn(roles, call);
         return check.accept(context).epoch();

@@ -15,7 +15,7 @@ import java.util.UUID;
  * @param maxEpoch highest epoch accepted by a write; empty before the first
  * @param pieces rows that are not forgotten
  * @param applied what was applied from other databases, by their incarnation
- * @param aside entries of other databases that were passed over and still wait; of each database the oldest {@value
+ * @param aside the deferred entries of other databases; for each, the oldest {@value
  *     #MOST_ASIDE}, then rows that came without an entry
  * @param product database product and version
  */
@@ -31,7 +31,6 @@ public record CatalogStatus(
     /** The maximum number of deferred entries that are reported per database. */
     public static final int MOST_ASIDE = 100;
 
-    /** Copies map and list. */
     public CatalogStatus {
         applied = Map.copyOf(applied);
         aside = List.copyOf(aside);
@@ -43,7 +42,7 @@ public record CatalogStatus(
         return found == null ? 0 : found.seq();
     }
 
-    /** Whether an origin's outbox can be gone on with: it was begun, and still has what comes next. */
+    /** Whether this database can continue with an origin's outbox: it has a cursor, and the next entry was not swept. */
     public boolean follows(CatalogStatus origin) {
         return applied.containsKey(origin.database())
                 && appliedSeq(origin.database()) + 1 >= origin.firstSeq();
@@ -52,13 +51,11 @@ public record CatalogStatus(
     /**
      * An entry that could not be applied when later ones could.
      *
-     * @param origin whose outbox it is in
-     * @param seq its number there; below 0 for a row that came without its entry
-     * @param piece that it is about
-     * @param reason why
+     * @param origin the database whose outbox has it
+     * @param seq its sequence number there; negative for a row that was copied without an entry
      */
     public record DeferredChange(UUID origin, long seq, UUID piece, String reason) {
-        /** Whether all that the row lacks is its piece at that site. */
+        /** Whether the row is only waiting for its piece to reach the site. */
         public boolean awaitsPiece() {
             return reason.endsWith(CheckedOutboxBatch.NOT_DURABLE);
         }

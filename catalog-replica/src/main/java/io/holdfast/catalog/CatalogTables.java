@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** The tables of one catalog database, and the queries that its readers and writers share. Callers bring the transaction. */
+/** The tables of one catalog database, and the queries that its readers and writers share. Callers provide the transaction. */
 record CatalogTables(
         PieceRepository pieces,
         OptionalFieldRepository fields,
@@ -37,12 +37,12 @@ record CatalogTables(
                 new BackupHistoryTables(context.getBean(JdbcOperations.class)));
     }
 
-    /** The last entry of another database's outbox that is applied or set aside here; 0 for none. */
+    /** Returns the last entry of another database's outbox that is applied or deferred here; 0 for none. */
     long cursor(UUID origin) {
         return applied.findById(origin.toString()).map(ReplicationCursorEntity::seq).orElse(0L);
     }
 
-    /** What a status tells of the entries that are set aside. */
+    /** Returns the oldest deferred entries of each origin, for a {@link CatalogStatus}. */
     List<CatalogStatus.DeferredChange> firstAside() {
         Map<String, Integer> told = new HashMap<>();
         return asides.findAll().stream()
@@ -59,7 +59,7 @@ record CatalogTables(
                 .toList();
     }
 
-    /** The entries of another database's outbox that are set aside here. */
+    /** Returns the sequence numbers of an origin's deferred entries. */
     Set<Long> aside(UUID origin) {
         Set<Long> found = new HashSet<>();
         for (DeferredChangeEntity row : asides.findAll()) {

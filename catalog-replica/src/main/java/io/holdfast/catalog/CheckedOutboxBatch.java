@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of a replicated outbox batch that has passed the {@link PiecePresenceCheck}.
  *
- * @param entries the beginning of the batch
- * @param aside those among them that cannot be applied, with the reason
- * @param again entries that were set aside before, and can be applied now
- * @param waiting the entry after them, if it waits
+ * @param entries the prefix of the batch to process
+ * @param deferred why entries of that prefix cannot be applied, by sequence number
+ * @param again previously deferred entries that can be applied now
+ * @param waiting the first entry after the prefix, if any
  */
 record CheckedOutboxBatch(
         List<OutboxEntry> entries,
@@ -24,25 +24,25 @@ record CheckedOutboxBatch(
         @Nullable OutboxEntry waiting,
         String why) {
 
-    /** How the reason ends of a row that waits for its piece. */
+    /** The end of the stored reason of a row that waits for its piece. */
     static final String NOT_DURABLE = " is not durable at this site";
 
     /**
-     * How many entries may wait before nobody looks whether one behind them can be applied. Those of the client whose row waits
-     * first do not count: it may be stolen, and have written more than this site will ever take.
+     * How many waiting entries are passed in search of one that can be applied. Those of the first waiting client do not count:
+     * it may be compromised, and have written more than this site will ever accept.
      */
     private static final int LOOK_AHEAD = 50;
 
-    /** A longer batch may have been cut off for its length, which agents have a part in. */
+    /** A larger batch may have been truncated by the reply size limit, which agents can provoke with long rows. */
     private static final int LONG_BYTES = 2 << 20;
 
     /**
-     * Asks the gate about each piece of a batch that is new here.
+     * Runs the presence check on each new piece of a batch.
      *
-     * @param cursor the last entry that is applied or set aside
-     * @param fresh the end of the batch that lies after the cursor
-     * @param known pieces that have a row or a tombstone here
-     * @param before entries that were set aside before
+     * @param cursor the last entry that is applied or deferred
+     * @param fresh the entries of the batch after the cursor
+     * @param known the pieces that have a row or a tombstone here
+     * @param deferredSeqs the previously deferred entries
      */
     static CheckedOutboxBatch of(
             List<OutboxEntry> batch,
@@ -86,7 +86,7 @@ record CheckedOutboxBatch(
         if (end < batch.size()
                 && held.size() == ofFirst
                 && (ofFirst > LOOK_AHEAD || bytes(fresh) > LONG_BYTES)) {
-            end = batch.size(); // else nobody might ever see what is behind them
+            end = batch.size(); // or later entries might never be reached
         }
         OutboxEntry waiting = end < batch.size() ? batch.get(end) : null;
         String why = waiting == null ? "" : held.getOrDefault(waiting.seq(), "");

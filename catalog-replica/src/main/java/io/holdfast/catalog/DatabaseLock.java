@@ -19,7 +19,7 @@ final class DatabaseLock implements AutoCloseable {
         this.channel = channel;
     }
 
-    /** Takes it. @throws IOException when another has it */
+    /** @throws IOException if the lock is already held */
     static DatabaseLock take(CatalogDatabaseConfig config) throws IOException {
         if (config.isMariaDb()) {
             return new DatabaseLock(null);

@@ -8,7 +8,7 @@ import io.micronaut.data.annotation.MappedProperty;
 /** A row of table {@code repl_aside}: a replicated change that could not be applied yet. */
 @MappedEntity("repl_aside")
 record DeferredChangeEntity(@EmbeddedId Key key, String pieceId, String reason) {
-    /** Which entry of which database. */
+    /** Identifies an outbox entry by its database and sequence number. */
     @Embeddable
     record Key(
             @MappedProperty("origin_database") String originDatabase,

@@ -9,11 +9,11 @@ import io.micronaut.data.repository.CrudRepository;
 @JdbcRepository(dialect = Dialect.MYSQL)
 interface DeferredChangeRepository
         extends CrudRepository<DeferredChangeEntity, DeferredChangeEntity.Key> {
-    /** Drops what is about a piece that is gone. */
+    /** Deletes the deferred changes of a swept piece. */
     @Query("DELETE FROM repl_aside WHERE piece_id = :piece")
     void deleteAbout(String piece);
 
-    /** Drops an entry that was applied after all. */
+    /** Deletes one deferred entry. */
     @Query("DELETE FROM repl_aside WHERE origin_database = :origin AND seq = :seq")
     void deleteOf(String origin, long seq);
 }

@@ -101,7 +101,7 @@ final class DurableCommitConfigCheck {
         }
     }
 
-    /** The file's entry in its folder, and the folder's own entry, survive power loss. */
+    /** Makes the directory entries of the file and of its folder durable. */
     private static void syncFolders(Path file) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         for (int level = 0; folder != null && level < 2; level++) {

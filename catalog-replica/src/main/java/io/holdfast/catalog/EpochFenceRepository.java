@@ -8,7 +8,7 @@ import io.micronaut.data.repository.CrudRepository;
 /** Access to table {@code fence}. */
 @JdbcRepository(dialect = Dialect.MYSQL)
 interface EpochFenceRepository extends CrudRepository<EpochFenceEntity, Integer> {
-    /** Locks the row until the transaction ends, and makes it one that writes. Rows changed: 1. */
+    /** Locks the row until the transaction ends, and makes it a write transaction. Returns 1 if the row exists. */
     @Query("UPDATE fence SET transactions = transactions + 1 WHERE id = 1")
     long lock();
 
@@ -16,7 +16,7 @@ interface EpochFenceRepository extends CrudRepository<EpochFenceEntity, Integer>
     @Query("UPDATE fence SET epoch = :epoch WHERE id = 1")
     void epoch(long epoch);
 
-    /** Moves the outbox's end. */
+    /** Sets the outbox's last sequence number. */
     @Query("UPDATE fence SET last_seq = :lastSeq WHERE id = 1")
     void lastSeq(long lastSeq);
 }

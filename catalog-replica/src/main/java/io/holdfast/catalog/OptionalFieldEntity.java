@@ -8,7 +8,7 @@ import io.micronaut.data.annotation.MappedProperty;
 /** A row of table {@code piece_optional}. */
 @MappedEntity("piece_optional")
 record OptionalFieldEntity(@EmbeddedId Key key, String fieldValue) {
-    /** Which field of which piece. */
+    /** Identifies a field by its piece and name. */
     @Embeddable
     record Key(
             @MappedProperty("piece_id") String pieceId,

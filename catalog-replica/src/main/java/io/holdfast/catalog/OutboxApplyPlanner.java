@@ -31,7 +31,6 @@ public final class OutboxApplyPlanner {
      * @param cursor the cursor afterwards
      */
     public record Apply(List<OutboxEntry> entries, long cursor) implements Plan {
-        /** Copies the list. */
         public Apply {
             entries = List.copyOf(entries);
         }
@@ -44,7 +43,6 @@ public final class OutboxApplyPlanner {
      */
     public record Refuse(String message) implements Plan {}
 
-    /** The plan for a batch. */
     public static Plan plan(long applied, List<OutboxEntry> batch) {
         if (batch.isEmpty()) {
             return new Apply(List.of(), applied);

@@ -5,5 +5,5 @@ import io.micronaut.data.annotation.MappedEntity;
 
 /** A row of table {@code outbox}. */
 @MappedEntity("outbox")
-@SuppressWarnings("ArrayRecordComponent") // Only carried between the database and OutboxEntries.
+@SuppressWarnings("ArrayRecordComponent") // Never compared or hashed.
 record OutboxEntity(@Id long seq, long epoch, String pieceId, String changeKind, byte[] payload) {}

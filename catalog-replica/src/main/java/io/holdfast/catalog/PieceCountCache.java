@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * those that changed. Thread-safe.
  */
 final class PieceCountCache {
-    /** So many questions cost about as much as the one about all clients. */
+    /** This many single-client queries cost about as much as one for all clients. */
     private static final int ONE_BY_ONE = 200;
 
-    /** Counts in the database: one client, or all. Those without pieces are left out. */
+    /** Counts the pieces of one client, or of all, in the database. Omits clients without pieces. */
     interface Counter {
         List<ClientPieces> count(Optional<String> client) throws CatalogException;
     }
@@ -32,19 +32,19 @@ final class PieceCountCache {
         this.counter = counter;
     }
 
-    /** To be called once a write has ended, however. Does not block. */
+    /** Call after every write, successful or not. Does not block. */
     void changed(Collection<String> clients) {
         changed.addAll(clients);
     }
 
     /**
-     * With all writes that had ended before. To be called outside of a transaction.
+     * Returns counts that reflect all finished writes. Call outside of a transaction.
      *
-     * @param only the clients that are meant; none for all
+     * @param clients empty for all
      */
     synchronized List<ClientPieces> of(List<String> only) throws CatalogException {
         Map<String, ClientPieces> known = counted;
-        counted = null; // so it stays if a question fails
+        counted = null; // stays null if a query fails
         List<String> due = List.copyOf(changed);
         due.forEach(changed::remove);
         if (known == null || due.size() > ONE_BY_ONE) {

@@ -5,7 +5,7 @@ import io.micronaut.data.annotation.MappedEntity;
 
 /** A row of table {@code piece}; see SCHEMA.md. */
 @MappedEntity("piece")
-@SuppressWarnings("ArrayRecordComponent") // Only carried between the database and CatalogRows.
+@SuppressWarnings("ArrayRecordComponent") // Never compared or hashed.
 record PieceEntity(
         @Id String pieceId,
         byte[] pieceHeaderId,

@@ -8,13 +8,13 @@ import java.io.IOException;
  */
 @FunctionalInterface
 public interface PiecePresenceCheck {
-    /** Lets everything pass: for a catalog whose storage is looked after elsewhere. */
+    /** For a catalog whose storage is checked elsewhere. */
     PiecePresenceCheck OPEN = header -> true;
 
     /**
      * Whether the PIECE frame is durable here. Once true, it stays true until the piece is forgotten.
      *
-     * @throws IOException when it could not be asked; the row waits
+     * @throws IOException if the storage cannot be queried; the row then waits
      */
     boolean isDurable(ChunkId pieceHeader) throws IOException;
 }

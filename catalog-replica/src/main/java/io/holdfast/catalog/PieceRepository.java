@@ -19,7 +19,7 @@ abstract class PieceRepository implements CrudRepository<PieceEntity, String> {
         this.operations = operations;
     }
 
-    /** Those of some ids that are there. */
+    /** Returns the given ids that have a row. */
     @Query("SELECT piece_id FROM piece WHERE piece_id IN (:ids)")
     abstract List<String> known(Collection<String> ids);
 

@@ -6,8 +6,7 @@ import java.util.UUID;
 /**
  * Marks a data piece as deleted. Its row is kept but no longer listed.
  *
- * @param piece whose
- * @param reason for people
- * @param epoch in which it was decided
+ * @param reason for display
+ * @param epoch the epoch in which it was deleted
  */
 public record Tombstone(UUID piece, String reason, Epoch epoch) {}

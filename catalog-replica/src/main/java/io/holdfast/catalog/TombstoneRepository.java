@@ -10,11 +10,11 @@ import java.util.List;
 /** Table {@code piece_tombstone}. */
 @JdbcRepository(dialect = Dialect.MYSQL)
 interface TombstoneRepository extends CrudRepository<TombstoneEntity, String> {
-    /** Those of some pieces, in no order. */
+    /** Returns the tombstones of the given pieces, in no particular order. */
     @Query("SELECT piece_id, reason, epoch FROM piece_tombstone WHERE piece_id IN (:pieces)")
     List<TombstoneEntity> ofPieces(Collection<String> pieces);
 
-    /** Forgotten pieces after one, in the order of their ids. */
+    /** Returns a sorted page of the ids of pieces with a tombstone. */
     @Query(
             "SELECT piece_id FROM piece_tombstone WHERE piece_id > :after ORDER BY piece_id"
                     + " LIMIT :limit")
