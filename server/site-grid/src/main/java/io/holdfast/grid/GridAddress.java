@@ -36,7 +36,10 @@ record GridAddress(String host, InetAddress local) {
         throw noRoute;
     }
 
-    /** The address outside a NAT. A name that means loopback here, as Debian's own name does, is of no use to others. */
+    /**
+     * Returns the address as seen from outside a NAT. Falls back to the local address if the name does not resolve, or resolves
+     * to loopback, as a Debian machine's own name does.
+     */
     InetSocketAddress external(int port) {
         InetSocketAddress named = new InetSocketAddress(host, port);
         return named.isUnresolved() || named.getAddress().isLoopbackAddress()

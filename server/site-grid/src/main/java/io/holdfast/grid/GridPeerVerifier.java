@@ -36,7 +36,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
         this.alarms = alarms;
     }
 
-    /** Ignite's TLS with these checks. Each is new, so no session of an earlier node is resumed through it. */
+    /** Returns a new TLS context factory with these checks, so that no session of an earlier Ignite node is resumed. */
     Factory<SSLContext> contexts() {
         AbstractSslContextFactory contexts =
                 new AbstractSslContextFactory() {
@@ -57,7 +57,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
         return contexts;
     }
 
-    /** Why somebody who was let in would not be now. */
+    /** Rechecks all admitted peers, and returns why one of them would now be refused. */
     Optional<String> regret() {
         for (List<X509Certificate> chain : admitted) {
             try {
@@ -83,8 +83,8 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
         if (!shown.role().equals(PeerIdentity.STORAGE)) {
             String message = "Refused a certificate of role " + shown.role() + " at a pool's port";
             if (socket != null) {
-                // No key is proven yet, and anybody can copy a certificate: so its owner is not
-                // named.
+                // Name the address, not the certificate's owner: the key is not proven yet, and
+                // anybody can copy a certificate.
                 String address = socket.getInetAddress().getHostAddress();
                 alarms.raise(
                         "address " + address,

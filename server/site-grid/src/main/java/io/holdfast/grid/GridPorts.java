@@ -28,7 +28,7 @@ final class GridPorts implements AutoCloseable {
     /** Where Ignite listens. It requires a member's certificate there, too. */
     static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
-    /** For each port. Every connection has a thread, and only a pool's few members need one. */
+    /** The limit on pending connections per port. Each takes a thread, and only a pool's few members need one. */
     static final int MAX_PENDING = 64;
 
     private static final int MAX_PER_MEMBER = 32;
@@ -48,7 +48,7 @@ final class GridPorts implements AutoCloseable {
         this.failed = failed;
     }
 
-    /** Listens at a public port, for a port of Ignite on {@link #LOOPBACK}. */
+    /** Listens on a public port, and relays its connections to Ignite's port on {@link #LOOPBACK}. */
     void open(int port, int ignitePort) throws IOException {
         ServerSocket listener = track(new ServerSocket());
         listener.bind(new InetSocketAddress(bindHost, port), ConnectionLimiter.MAX_PENDING);

@@ -23,7 +23,7 @@ record GridProbe(SSLContext tls, String own) {
     /** In TLS 1.3 a refusal of the client's certificate follows the handshake. */
     private static final int REFUSAL_MILLIS = 300;
 
-    /** Those of these hosts that let this member in at both ports, in the same order. Blocks. */
+    /** Returns, in order, the hosts that accept this member at both ports. Blocks. */
     List<String> open(Collection<String> hosts) {
         List<CompletableFuture<List<String>>> probes =
                 hosts.stream()

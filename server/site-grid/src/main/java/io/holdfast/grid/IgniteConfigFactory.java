@@ -23,19 +23,19 @@ final class IgniteConfigFactory {
     private static final long REGION_BYTES = 16 << 20;
 
     /**
-     * A job holds a thread while it waits for its work or its member: room for one of each kind, and for two lost members. Ignite
-     * starts all of these threads before it reuses one. A job that queues is given directly, or done unasked.
+     * A job holds a thread while it waits for its work or member, so this allows one of each kind, plus two lost members.
+     * Ignite starts all these threads before it reuses one. Work whose job stays queued is run without the grid.
      */
     private static final int JOBS = 12;
 
-    /** A node that never ends keeps its name. */
+    /** Makes instance names unique, because a node that hangs while stopping keeps its name. */
     private static final AtomicLong LIVES = new AtomicLong();
 
     private IgniteConfigFactory() {}
 
     /**
      * @param joinable the hosts of the members to join, in the order in which they are tried
-     * @param failed notified when the node cannot go on
+     * @param failed notified when the node fails
      */
     static IgniteConfiguration of(
             String self,

@@ -40,14 +40,14 @@ final class IgniteGrid implements ComputeGrid {
     private static final Duration LOOK = Duration.ofSeconds(1);
 
     /**
-     * For so many looks a member may be there and not in the grid, since it may be joining; and so many pass before a node that has
-     * failed is replaced. Doubles each time, until the grid is complete.
+     * How many checks a reachable member may stay outside the grid, since it may be joining; also how many pass before a failed
+     * node is replaced. Doubles each time, until the grid is complete.
      */
     private static final int PATIENCE = 4;
 
     private static final int MOST_PATIENCE = 64;
 
-    /** For so many looks a node may be starting. On a starved machine, starting anew would only lose what it has done. */
+    /** Generous, because on an overloaded machine a restart would only discard the startup's progress. */
     private static final int START_LOOKS = 300;
 
     private final TlsMaterial tls;
@@ -60,7 +60,7 @@ final class IgniteGrid implements ComputeGrid {
     private volatile NavigableMap<String, String> hosts;
     private volatile @Nullable IgniteLifecycle lifecycle;
 
-    // The keeper's own.
+    // Confined to the supervisor thread.
     private int patience = PATIENCE;
     private String trouble = "";
 
@@ -92,7 +92,7 @@ final class IgniteGrid implements ComputeGrid {
     private void keep() {
         do {
             try {
-                LOG.info("The grid is left: {}", live());
+                LOG.info("Left the grid: {}", live());
             } catch (IOException | RuntimeException | LinkageError e) {
                 if (!trouble.equals(e.toString()) && closed.getCount() > 0) {
                     LOG.warn(
@@ -102,14 +102,18 @@ final class IgniteGrid implements ComputeGrid {
                             e.getMessage());
                 }
                 trouble = e.toString();
-                LOG.debug("In full", e);
+                LOG.debug("Cause of the grid's failure", e);
                 var _ = rests(LOOK.multipliedBy(patience));
                 patience = Math.min(2 * patience, MOST_PATIENCE);
             }
         } while (closed.getCount() > 0);
     }
 
-    /** The life of one Ignite node. @return why it has ended */
+    /**
+     * Runs one Ignite node until it must be replaced or the grid is closed.
+     *
+     * @return the reason why it ended
+     */
     private String live() throws IOException {
         GridPeerVerifier verifier =
                 new GridPeerVerifier(tls, member -> hosts.containsKey(member), alarms);
@@ -143,7 +147,7 @@ final class IgniteGrid implements ComputeGrid {
                     return why.get();
                 }
                 if (!host.equals(hosts.getOrDefault(self, host)) || address.isGone()) {
-                    return "this member has another address";
+                    return "this member's address has changed";
                 }
                 List<String> present = present();
                 if (present.isEmpty()) {
@@ -163,10 +167,10 @@ final class IgniteGrid implements ComputeGrid {
                 apart = split ? apart + 1 : 0;
                 if (apart > patience) {
                     patience = Math.min(2 * patience, MOST_PATIENCE);
-                    return "it is split, and this member goes over to the other part";
+                    return "it is split, and this member joins the other part";
                 }
             }
-            return "this storage needs it no more";
+            return "this storage no longer needs it";
         } finally {
             lifecycle = null;
         }
@@ -179,7 +183,7 @@ final class IgniteGrid implements ComputeGrid {
         return others.values();
     }
 
-    /** @return false when it is closed */
+    /** @return false if the grid was closed */
     private boolean rests(Duration time) {
         try {
             return !closed.await(time.toMillis(), TimeUnit.MILLISECONDS);
@@ -216,9 +220,9 @@ final class IgniteGrid implements ComputeGrid {
         if (node == null) {
             task.fail("the grid node of storage " + self + " does not run");
         } else if (order.length > MAX_BYTES) {
-            task.fail(order.length + " bytes are more than a grid carries");
+            task.fail(order.length + " bytes exceed the grid's message size limit");
         } else {
-            // Ignite connects on the thread that asks, and waits for a member that stands still.
+            // Ignite connects on the calling thread, and would block it on a stalled member.
             Thread.startVirtualThread(() -> run(node, new MemberTask(kind, task), order, task));
         }
         return task;
@@ -229,7 +233,7 @@ final class IgniteGrid implements ComputeGrid {
             ComputeTaskFuture<Boolean> running = node.compute().executeAsync(mapper, order);
             task.onCancel(() -> Thread.startVirtualThread(() -> cancel(running)));
             var _ = running.get();
-            task.fail("the task has ended without it");
+            task.fail("the task ended without a result from this member");
         } catch (RuntimeException e) {
             task.fail(String.valueOf(e.getMessage()));
         }
@@ -239,7 +243,7 @@ final class IgniteGrid implements ComputeGrid {
         try {
             var _ = running.cancel();
         } catch (RuntimeException e) {
-            LOG.debug("The task ends with its node", e);
+            LOG.debug("Could not cancel the task; it ends with its node", e);
         }
     }
 

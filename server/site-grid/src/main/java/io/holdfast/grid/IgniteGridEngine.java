@@ -21,9 +21,9 @@ public final class IgniteGridEngine implements GridEngine {
     }
 
     /**
-     * The function ranks the members for each partition, and the first one gets it who has no full share yet. Without that bound
-     * one member of three has some 8 % too much, and the fullest disk decides how much a pool holds and takes in. It is given the
-     * members that the cluster state names, never those that a grid sees.
+     * Assigns each partition to its highest-ranked member that does not have a full share yet. Without that cap, one member of
+     * three gets about 8 % too much, and the fullest disk limits a pool's capacity and throughput. The members come from the
+     * cluster state, never from the live grid.
      */
     @Override
     public PoolMap.Placer placer() {
@@ -41,7 +41,7 @@ public final class IgniteGridEngine implements GridEngine {
         };
     }
 
-    /** For each partition, the places of all names, the best first. */
+    /** Returns, for each partition, the indexes of all names in order of preference. */
     static List<List<Integer>> rankings(List<String> names) {
         RendezvousAffinityFunction affinity =
                 new RendezvousAffinityFunction(false, PoolMap.PARTITIONS);

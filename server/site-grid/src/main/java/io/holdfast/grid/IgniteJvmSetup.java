@@ -17,7 +17,8 @@ final class IgniteJvmSetup {
                     "IGNITE_JVM_PAUSE_DETECTOR_DISABLED", "true",
                     "IGNITE_DUMP_THREADS_ON_FAILURE", "false",
                     "IGNITE_MARSHALLER_WHITELIST", "io/holdfast/grid/readable.txt",
-                    // It would make that list the whole process's, and Ratis could read no refusal.
+                    // Otherwise the allow list would apply to the whole JVM, and Ratis could not
+                    // read remote exceptions.
                     "IGNITE_ENABLE_OBJECT_INPUT_FILTER_AUTOCONFIGURATION", "false");
 
     private static boolean done;

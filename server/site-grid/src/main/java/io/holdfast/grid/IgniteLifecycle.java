@@ -45,7 +45,7 @@ final class IgniteLifecycle implements AutoCloseable {
         }
     }
 
-    /** Null while it starts. */
+    /** Returns the node, or null while it is starting. */
     @Nullable Ignite node() {
         return node;
     }
@@ -54,7 +54,7 @@ final class IgniteLifecycle implements AutoCloseable {
     public void close() {
         over.countDown();
         if (node == null) {
-            thread.interrupt(); // Ignite then takes back what it has started
+            thread.interrupt(); // makes Ignite abort its startup
         }
         try {
             if (!thread.join(STOP)) {

@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs Ignite's messages below DEBUG: it warns, with a stack trace, of each closed connection, and of unused features.
+ * Logs Ignite's messages at DEBUG or below: it warns, with a stack trace, of each closed connection, and of unused features.
  * {@link IgniteGrid} logs what operators need to know.
  */
 final class IgniteLogBridge implements IgniteLogger {
@@ -53,7 +53,7 @@ final class IgniteLogBridge implements IgniteLogger {
         return LOG.isTraceEnabled();
     }
 
-    /** Or it would write to the standard output. */
+    /** In quiet mode, Ignite writes to standard output. */
     @Override
     public boolean isQuiet() {
         return false;

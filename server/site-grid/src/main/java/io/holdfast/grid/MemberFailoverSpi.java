@@ -13,8 +13,8 @@ import org.apache.ignite.spi.failover.FailoverSpi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fails a job over to where its data is. Only one member has that, so a job that has lost it waits on the task's own node, and
- * goes from there to the node with which the member returns.
+ * Fails a job over to the only member that has its data. While that member is away, the job waits on the task's own node, and
+ * then moves to the member's new Ignite node.
  */
 @IgniteSpiMultipleInstancesSupport(true)
 final class MemberFailoverSpi extends IgniteSpiAdapter implements FailoverSpi {
@@ -27,7 +27,11 @@ final class MemberFailoverSpi extends IgniteSpiAdapter implements FailoverSpi {
                 .findFirst();
     }
 
-    /** Counts a move. @return false when the job has had too many */
+    /**
+     * Counts a failover of the job.
+     *
+     * @return false if it has had too many
+     */
     static boolean mayMove(ComputeJobResult failed) {
         int moves = Objects.requireNonNullElse(failed.getJobContext().getAttribute(MOVES), 0);
         failed.getJobContext().setAttribute(MOVES, moves + 1);

@@ -22,12 +22,12 @@ import org.apache.ignite.resources.TaskSessionResource;
 final class MemberJob implements ComputeJob {
     private static final long serialVersionUID = 1;
 
-    /** Under which a member's {@link ComputeGrid.Worker} stands in its node's own map. */
+    /** The key of a member's {@link ComputeGrid.Worker} in Ignite's node-local map. */
     static final String WORKER = "worker";
 
     private static final Duration LOOK = Duration.ofMillis(250);
 
-    /** For so many looks a job waits for its member. */
+    /** How many times a job polls for its member or worker. */
     private static final int PATIENCE = 240;
 
     private final String member;
@@ -61,7 +61,7 @@ final class MemberJob implements ComputeJob {
         throw new ComputeJobFailoverException("its grid node is stopping");
     }
 
-    /** On a thread of its own: Ignite interrupts a job that is given up, and that would close the files of a store. */
+    /** Runs the worker on its own thread, because Ignite interrupts cancelled jobs, which would close the store's files. */
     private Object work() throws InterruptedException, ExecutionException {
         // A node is in the topology a moment before its start returns.
         for (int look = 0; look < PATIENCE; look++) {

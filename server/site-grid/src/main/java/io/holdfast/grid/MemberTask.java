@@ -19,7 +19,7 @@ import org.apache.ignite.resources.TaskSessionResource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps an order to the members whose stores it concerns, and passes their jobs' progress and results on to a {@link GridTask}. It
+ * Maps a request to the members whose stores it concerns, and passes their jobs' progress and results on to a {@link GridTask}. It
  * never leaves its node.
  */
 @ComputeTaskSessionFullSupport

@@ -36,11 +36,12 @@ final class RelayedDiscoverySpi extends TcpDiscoverySpi {
         this.ports = ports;
         this.address = address;
         this.joinable = joinable;
-        // Members find each other's external addresses under this name, which it has in 0.3.
+        // Members look up each other's external addresses under this SPI name, so it must stay as
+        // in release 0.3.
         setName("IgniteConfigFactory$1");
     }
 
-    /** Keeps the order, where Ignite would shuffle: of two grids, everybody joins the same. */
+    /** Keeps the order, which Ignite would shuffle, so that all members choose the same of two grids. */
     @Override
     protected Collection<InetSocketAddress> resolvedAddresses() {
         return joinable.get().stream()

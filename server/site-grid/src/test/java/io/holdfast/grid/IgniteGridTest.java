@@ -168,7 +168,7 @@ class IgniteGridTest {
         String much = "x".repeat(ComputeGrid.MAX_BYTES - 100);
         assertThat(ask(c, "a", much).equals("a heard " + much)).isTrue();
         assertThat(ask(c, "a", "")).contains("nothing was asked");
-        assertThat(ask(c, "a", much + "x".repeat(101))).contains("more than a grid carries");
+        assertThat(ask(c, "a", much + "x".repeat(101))).contains("exceed the grid's message size limit");
         assertThat(alarms).isEmpty();
     }
 
