@@ -139,7 +139,7 @@ class PgWalIT extends WalServers {
 
             Backup job = wal(server, base);
 
-            assertThat(failed(job.run())).contains("initialised anew");
+            assertThat(failed(job.run())).contains("reinitialised");
             assertThat(needsBase(job)).isFalse();
         }
     }

@@ -11,7 +11,7 @@ import java.util.Optional;
 final class BinlogCoverageCheck {
     private static final String NOTE = "unlogged-replication";
 
-    /** A checksum of how far the server has replicated; {@link #NEVER} if it never has. */
+    /** Returns a checksum of the server's replication position; {@link #NEVER_REPLICATED} if it has none. */
     private static final String REPLICATED = "SELECT CRC32(@@gtid_slave_pos)";
 
     private static final String NEVER = "0";
@@ -22,7 +22,7 @@ final class BinlogCoverageCheck {
 
     private BinlogCoverageCheck() {}
 
-    /** Why the log is of no use for the database; empty when it is. */
+    /** Returns why the binary log cannot restore the database; empty if it can. */
     static Optional<String> problem(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
         Optional<String> status = server.ifPermitted("SHOW MASTER STATUS");
@@ -45,7 +45,7 @@ final class BinlogCoverageCheck {
                 : Optional.empty();
     }
 
-    /** The server ignores the second list where the first has an entry. */
+    /** The server ignores {@code ignoreDb} if {@code doDb} has an entry. */
     static boolean isFiltered(String database, String doDb, String ignoreDb) {
         return doDb.isEmpty()
                 == ("," + (doDb.isEmpty() ? ignoreDb : doDb) + ",").contains("," + database + ",");
@@ -56,7 +56,7 @@ final class BinlogCoverageCheck {
         return server.sql(monitor, "", "SELECT @@log_slave_updates").equals("1");
     }
 
-    /** To be called before the dump begins, for {@link #requireNoGap} of the next backup. */
+    /** Must be called before the dump begins. The next backup compares the position in {@link #requireNoGap}. */
     static void note(MariaDbClientRunner server, DumpWriter dump) throws IOException {
         if (!logsReplication(server, dump.monitor())) {
             dump.note(NOTE, server.sql(dump.monitor(), "", REPLICATED));

@@ -7,25 +7,25 @@ import java.io.InputStream;
 import java.util.BitSet;
 
 /**
- * Filters a binary log for the backup of one database. The server may be that of several clients' stand-ins, so the rows and
- * statements of transactions that do not touch the database become zeros. Each event keeps its place, time and size: a dump's
- * position holds, and a file that grows gives the same chunks again.
+ * Filters a binary log for the backup of one database. The server may be shared by several clients' stand-ins, so the rows and
+ * statements of transactions that do not touch the database are zeroed. Each event keeps its offset, time and size, so a dump's
+ * position stays valid and a growing file deduplicates.
  *
- * <p>Of others' transactions stays what {@link BinlogTimeFilter} asks of them: their beginnings, the names of XA transactions, and
- * the {@linkplain BinlogDatabaseMatcher#gist gist} of statements that name a table of the database.
+ * <p>Other transactions keep only what {@link BinlogTimeFilter} needs: their begin events, XA ids, and a {@linkplain
+ * BinlogDatabaseMatcher#redact redacted form} of statements that name a table of the database.
  */
 final class BinlogDatabaseFilter {
     private final BinlogDatabaseMatcher database;
 
-    /** By the numbers of transactions, from 1 on; 0 stands for the events before them, which describe the log. */
+    /** Indexed by transaction number, from 1. Bit 0 stands for the log's header events. */
     private final BitSet own = new BitSet();
 
     private final long end;
 
     /**
-     * Reads the log once: a transaction's statement comes before the name of its table.
+     * Scans the log in a first pass, because a transaction's statement precedes the name of its table.
      *
-     * @throws EOFException when it breaks off within an event, unless its server has died there
+     * @throws EOFException if the log ends within an event, unless the server crashed there
      */
     BinlogDatabaseFilter(BinlogDatabaseMatcher database, InputStream in) throws IOException {
         this.database = database;
@@ -42,12 +42,12 @@ final class BinlogDatabaseFilter {
         this.end = walk.end();
     }
 
-    /** Of {@link #kept}, in bytes: up to the end of the last whole event. */
+    /** Returns the filtered log's size in bytes, up to the end of the last complete event. */
     long size() {
         return end;
     }
 
-    /** What is kept, made of the same bytes once more. */
+    /** Returns the filtered log; {@code in} must supply the same bytes as in the first pass. */
     InputStream kept(InputStream in) {
         return new Kept(in);
     }

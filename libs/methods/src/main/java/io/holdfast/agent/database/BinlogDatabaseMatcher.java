@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 
 /** Decides which parts of a binary log concern one database. Backup and restore use the same rule. */
 final class BinlogDatabaseMatcher {
-    /** These have the database of their session, and change nothing in it. */
+    /** These statements are logged with their session's database but change nothing in it. */
     private static final Pattern CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
 
     private static final Pattern CHANGES =
             Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
 
-    /** What may stand between such a word and the name of what it changes. */
+    /** The words between a DDL verb and the object's name. */
     private static final Pattern KIND =
             Pattern.compile("(?i)(?:\\s{1,9}(?:OR|REPLACE|TABLE|VIEW|IF|NOT|EXISTS)){0,6}\\s{1,9}");
 
@@ -29,16 +29,16 @@ final class BinlogDatabaseMatcher {
         this.named = MariaDbDumpRewriter.qualifier(name);
     }
 
-    /** Whether the event makes its transaction one of this database. */
+    /** Whether the event shows that its transaction belongs to this database. */
     boolean owns(BinlogEventHead event) throws JobFailed {
         return event.database().equals(inLog) && !CONTROL.matcher(event.statement()).lookingAt();
     }
 
     /**
-     * What this database may know of a statement from a session in another one: its first word, and the table where that follows at once.
-     * The rest may be a neighbour's secret.
+     * Reduces a statement from another database's session to its verb, and the table if that follows directly. The rest may be
+     * confidential.
      *
-     * @return empty unless it may change a table of this database
+     * @return empty unless the statement may change a table of this database
      */
     String gist(String statement) {
         Matcher verb = CHANGES.matcher(statement);

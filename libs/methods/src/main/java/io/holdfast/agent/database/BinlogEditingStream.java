@@ -12,15 +12,14 @@ abstract class BinlogEditingStream extends BlockInputStream {
     private long unread = BinlogEventHead.FIRST;
     private boolean blanks;
 
-    /** @param end of the last whole event, as a {@link BinlogEventReader} over the same bytes has found it */
+    /** @param end the end offset of the last complete event, from a {@link BinlogEventReader} over the same bytes */
     BinlogEditingStream(InputStream in, long end) {
         this.in = ByteStreams.limit(in, end);
     }
 
-    /** Decides on an event, by one call of {@link #keep}, {@link #blank} or {@link #replace}, and answers what that does. */
+    /** Must call exactly one of {@link #keep}, {@link #blank} or {@link #replace}, and return its result. */
     abstract byte[] edit(BinlogEventHead event) throws IOException;
 
-    /** Whether no later event is wanted. */
     boolean isOver() {
         return false;
     }
@@ -37,7 +36,7 @@ abstract class BinlogEditingStream extends BlockInputStream {
         return event.blankHead(note);
     }
 
-    /** @param instead a whole event, or no bytes */
+    /** @param replacement a complete event, or empty to drop the event */
     final byte[] replace(BinlogEventHead event, byte[] instead) throws IOException {
         ByteStreams.skipFully(in, event.unread());
         return instead;

@@ -16,10 +16,9 @@ import java.util.zip.Inflater;
 
 /** The start of a MariaDB binary log event, enough to tell what it belongs to. The rest stays in the stream. */
 final class BinlogEventHead {
-    /** Of an event at once. */
     static final int MOST_BYTES = 1 << 17;
 
-    /** Where the first one stands in a log, after the magic number. */
+    /** The first event follows the magic number. */
     static final int FIRST = 4;
 
     /** Time (4), type (1), server (4), size (4), next position (4), flags (2). */
@@ -52,9 +51,9 @@ final class BinlogEventHead {
     }
 
     /**
-     * The next one; empty at the end of the log.
+     * Reads the next event's head; empty at the end of the log.
      *
-     * @throws EOFException when it breaks off
+     * @throws EOFException if the event is truncated
      */
     static Optional<BinlogEventHead> read(InputStream in) throws IOException {
         byte[] header = in.readNBytes(HEADER);
@@ -82,12 +81,14 @@ final class BinlogEventHead {
                 "A binary log of this backup is damaged; nothing was restored. Omit --until");
     }
 
-    /** What was read of it. */
     byte[] head() {
         return head;
     }
 
-    /** In the place of {@link #head}: its time and size, as much of a note as fits, and zeros, as an event that the decoder passes over. */
+    /**
+     * Returns a replacement for {@link #head} that the decoder ignores: the same time and size, as much of the note as fits,
+     * and zeros.
+     */
     byte[] blankHead(String note) {
         byte[] blank = Arrays.copyOf(Arrays.copyOf(head, HEADER), head.length);
         blank[4] = IGNORABLE;
@@ -101,7 +102,7 @@ final class BinlogEventHead {
         return blank;
     }
 
-    /** What {@link #blankHead} has noted; empty for any other event. */
+    /** Returns the note written by {@link #blankHead}; empty for any other event. */
     String note() throws JobFailed {
         int end = HEADER;
         while (type() == IGNORABLE && end < head.length && head[end] != 0) {
@@ -114,12 +115,11 @@ final class BinlogEventHead {
         return size;
     }
 
-    /** How many of its bytes are still in the stream. */
     long unread() {
         return size - head.length;
     }
 
-    /** Since 1970, by the clock of its session. */
+    /** Returns the event's time, by its session's clock. */
     long seconds() {
         return Integer.toUnsignedLong(ByteBuffer.wrap(head).order(LITTLE_ENDIAN).getInt(0));
     }
@@ -128,27 +128,27 @@ final class BinlogEventHead {
         return Byte.toUnsignedInt(head[4]);
     }
 
-    /** Of a log's first event: whether the server has not closed the file, as after a crash. */
+    /** Whether the server has not closed the file, as after a crash. Valid only for a log's first event. */
     boolean saysInUse() {
         return (head[HEADER - 2] & 1) != 0;
     }
 
-    /** Whether the server says here that it has failed to log something. */
+    /** Whether this event reports that the server failed to log a change. */
     boolean isIncident() {
         return type() == INCIDENT;
     }
 
-    /** Whether it is the first of a transaction, which lasts up to the next such event. */
+    /** A transaction lasts until the next event for which this is true. */
     boolean begins() {
         return type() == BEGIN;
     }
 
-    /** Whether it begins the first half of an XA transaction: the changes, and XA PREPARE. */
+    /** Whether this event begins the first half of an XA transaction: the changes and XA PREPARE. */
     boolean beginsXa() throws JobFailed {
         return begins() && (at(FLAGS) & PREPARES_XA) != 0;
     }
 
-    /** Whether it begins the second half: XA COMMIT or XA ROLLBACK alone. */
+    /** Whether this event begins the second half of an XA transaction: XA COMMIT or XA ROLLBACK. */
     boolean beginsEndOfXa() throws JobFailed {
         return begins() && (at(FLAGS) & ENDS_XA) != 0;
     }
@@ -157,7 +157,7 @@ final class BinlogEventHead {
         return type() == XA_PREPARE;
     }
 
-    /** The name that both halves begin with: a format (4), two lengths, and two texts. */
+    /** Returns the id shared by both halves of an XA transaction: a format (4 bytes), two lengths and two strings. */
     String xid() throws JobFailed {
         int from = FLAGS + 1 + ((at(FLAGS) & HAS_GROUP) == 0 ? 0 : 8);
         return text(from, from + 6 + at(from + 4) + at(from + 5));
@@ -167,12 +167,12 @@ final class BinlogEventHead {
         return type() == QUERY || type() == PACKED_QUERY || type() == LOAD_QUERY;
     }
 
-    /** That of a table whose rows follow, or that which a statement's session used; else empty. Each char is one byte. */
+    /** Returns the database of a table map event or of a query's session, one byte per char; otherwise empty. */
     String database() throws JobFailed {
         return type() == TABLE_MAP || isQuery() ? text(databaseFrom(), databaseTo()) : "";
     }
 
-    /** A query has its session's settings before the name. */
+    /** In a query event, the session's settings precede the database name. */
     private int databaseFrom() throws JobFailed {
         if (type() == TABLE_MAP) {
             return HEADER + 9;
@@ -184,7 +184,7 @@ final class BinlogEventHead {
         return databaseFrom() + at(HEADER + 8);
     }
 
-    /** How its statement begins; empty when it has none. Each char is one byte. */
+    /** Returns the start of the SQL statement, one byte per char; empty if the event has none. */
     String statement() throws JobFailed {
         if (!isQuery()) {
             return "";
@@ -216,18 +216,18 @@ final class BinlogEventHead {
         }
     }
 
-    /** In the place of {@link #beginsXa}: the beginning of a plain transaction. */
+    /** Converts a {@link #beginsXa} event into the begin event of a plain transaction. */
     byte[] asPlainBegin() throws JobFailed {
         byte[] body = Arrays.copyOf(text(HEADER, FLAGS).getBytes(ISO_8859_1), 19);
         return as(BEGIN, body);
     }
 
-    /** In the place of {@link #isXaPrepare}: the end of a plain transaction. */
+    /** Converts an XA PREPARE event into a plain commit. */
     byte[] asCommit() {
         return as(COMMIT, new byte[8]);
     }
 
-    /** In a log without checksums, the decoder overlooks the one that this has. */
+    /** Always appends a checksum, which the decoder ignores in a log without checksums. */
     private byte[] as(int type, byte[] body) {
         ByteBuffer event = ByteBuffer.allocate(HEADER + body.length + 4).order(LITTLE_ENDIAN);
         event.put(head, 0, HEADER).put(body).put(4, (byte) type).putInt(9, event.capacity());

@@ -18,9 +18,9 @@ final class BinlogEventReader {
     }
 
     /**
-     * The next event; empty at the end.
+     * Returns the next event; empty at the end.
      *
-     * @throws EOFException when the log breaks off within an event, unless its server has died there
+     * @throws EOFException if the log ends within an event, unless the server crashed there
      */
     Optional<BinlogEventHead> next() throws IOException {
         try {
@@ -42,7 +42,7 @@ final class BinlogEventReader {
         }
     }
 
-    /** Where the event ends that {@link #next} has given last, in bytes. */
+    /** Returns the byte offset just after the last event read. */
     long end() {
         return end;
     }

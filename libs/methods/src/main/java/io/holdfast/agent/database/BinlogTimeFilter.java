@@ -16,17 +16,17 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Selects from binary logs the transactions that one database committed before a point in time. All logs are {@linkplain #survey
- * surveyed} first, which keeps one bit for a transaction, however large; then each can be {@linkplain Log#chosen read again}
- * without the others.
+ * Selects from binary logs the transactions that one database committed before a point in time. All logs are {@linkplain #scan
+ * scanned} first, using one bit per transaction; then each can be {@linkplain Log#filter read again} without the other
+ * transactions.
  *
- * <p>Any session can give its own transactions any time, so only a late one of the database itself ends the logs.
+ * <p>A session can set any timestamp, so only a late transaction of the database itself ends the scan.
  *
- * <p>An XA transaction is logged in two halves. Where the second commits it in time, the first is played as a plain transaction.
- * Its place is right, because it has kept its rows locked between the two. So no XA statement is ever played.
+ * <p>An XA transaction is logged in two halves. If the second commits it in time, the first is replayed as a plain transaction.
+ * The order is correct because its rows stayed locked in between. No XA statement is ever replayed.
  */
 final class BinlogTimeFilter {
-    /** Of XA transactions that are prepared at one time: the database's own, and as many of others. */
+    /** Applies separately to this database's concurrently prepared transactions and to all others. */
     private static final int MOST_PREPARED = 50_000;
 
     private static final int MOST_TRANSACTIONS = 1 << 28;
@@ -40,7 +40,7 @@ final class BinlogTimeFilter {
     private boolean reached;
     private boolean toldOfXa;
 
-    /** @param warnings is told what the database may lack afterwards */
+    /** @param warnings receives warnings about changes that may be missing after the replay */
     BinlogTimeFilter(String database, Instant until, Consumer<String> warnings) {
         this.database = database;
         this.logged = new BinlogDatabaseMatcher(database);
@@ -48,15 +48,15 @@ final class BinlogTimeFilter {
         this.warnings = warnings;
     }
 
-    /** Whether the moment was met, so that no later log counts. */
+    /** Whether the target time was reached, so that later logs are not needed. */
     boolean reached() {
         return reached;
     }
 
     /**
-     * Reads the next log. What is chosen of it is known only when the last one is read.
+     * Scans the next log. Its selection is final only after the last log has been scanned.
      *
-     * @param start where the dump stands in it; an XA transaction may have been prepared before that
+     * @param start the dump's offset in this log; an XA transaction may have been prepared before it
      */
     Log survey(String name, InputStream in, long start) throws IOException {
         Log log = new Log(name);
@@ -93,7 +93,7 @@ final class BinlogTimeFilter {
         return event.seconds() >= until.getEpochSecond();
     }
 
-    /** One transaction of the survey, or one half. */
+    /** A scanned transaction, or one half of an XA transaction. */
     private final class Transaction {
         private final Log log;
         private final int number;
@@ -182,7 +182,7 @@ final class BinlogTimeFilter {
                 .strip();
     }
 
-    /** One file, and which of its transactions are to be played. */
+    /** A log file and the transactions to replay from it. */
     static final class Log {
         private final String name;
         private final BitSet chosen = new BitSet();
@@ -198,12 +198,11 @@ final class BinlogTimeFilter {
             return name;
         }
 
-        /** Whether it has nothing to play. */
         boolean isEmpty() {
             return chosen.isEmpty();
         }
 
-        /** A log of these transactions alone, made of the same bytes as the survey has read. */
+        /** Returns a log of only the selected transactions; {@code in} must supply the bytes that were scanned. */
         InputStream chosen(InputStream in) {
             return new Chosen(in, end, chosen);
         }

@@ -23,10 +23,9 @@ import java.util.Set;
  * first file need not exist.
  */
 final class DatabaseConnectionConfig {
-    /** The name of the server that an identifier need not name. */
+    /** The server used when an identifier names none. */
     static final String MAIN = "main";
 
-    /** The parameters that choose a server. */
     static final List<String> CHOOSING = List.of("server", "IP");
 
     private static final List<String> KEYS =
@@ -53,7 +52,6 @@ final class DatabaseConnectionConfig {
         this.wrapper = wrapper;
     }
 
-    /** The server that an identifier names. */
     static DatabaseConnectionConfig of(Path home, String kind, Identifier identifier)
             throws IOException {
         Optional<String> host = identifier.param("IP");
@@ -67,7 +65,6 @@ final class DatabaseConnectionConfig {
         return server;
     }
 
-    /** The server of a name. */
     static DatabaseConnectionConfig named(Path home, String kind, String name) throws IOException {
         Path folder = home.resolve("databases");
         if (!name.matches("[\\w.:\\[\\]-]{1,200}")) {
@@ -91,14 +88,13 @@ final class DatabaseConnectionConfig {
         return server;
     }
 
-    /** Another server with the same programs, each of which is started by a confining command. */
+    /** Returns the settings for a sandboxed server: the same programs, each started through the wrapper command. */
     DatabaseConnectionConfig confined(List<String> confining) {
         DatabaseConnectionConfig other = new DatabaseConnectionConfig(file, confining);
         get("programs").ifPresent(programs -> other.settings.put("programs", programs));
         return other;
     }
 
-    /** A copy with one more setting. */
     DatabaseConnectionConfig with(String key, String value) {
         DatabaseConnectionConfig other = new DatabaseConnectionConfig(file, wrapper);
         other.settings.putAll(settings);
@@ -114,7 +110,7 @@ final class DatabaseConnectionConfig {
         }
     }
 
-    /** Where its settings stand, or would. */
+    /** Returns the settings file, which may not exist. */
     Path file() {
         return file;
     }
@@ -123,7 +119,7 @@ final class DatabaseConnectionConfig {
         return Optional.ofNullable(settings.get(key));
     }
 
-    /** One of the database's programs, as {@code run-as}, or else as {@code usualUser} where the agent is root. */
+    /** Returns a database program that runs as {@code run-as}, or else as {@code defaultUser} if the agent is root. */
     ExternalProgram program(String name, String usualUser) {
         return ExternalProgram.of(name)
                 .wrappedIn(wrapper)
@@ -134,7 +130,7 @@ final class DatabaseConnectionConfig {
                 .as(get("run-as").orElse(ifRoot(usualUser)));
     }
 
-    /** A user to run as; none where the agent cannot be another one. */
+    /** Returns the user if the agent is root and can switch to it; otherwise an empty string. */
     static String ifRoot(String user) {
         return System.getProperty("user.name").equals("root") ? user : "";
     }

@@ -42,7 +42,7 @@ public record DumpLoadCheck(Path home) {
     /**
      * Checks each dump of a backup.
      *
-     * @param restored the folder into which the whole backup was restored, and where it was compared
+     * @param restored the folder where the whole backup was restored and verified
      * @param ofOtherClient such a backup's manifests are not read in this process (ADR 40)
      */
     public List<DumpCheck> run(
@@ -87,8 +87,8 @@ public record DumpLoadCheck(Path home) {
     }
 
     private DumpCheck.Builder check(PieceReader piece, Source source, String path, JobMonitor job) {
-        // A monitor of its own: a scratch server's warnings, as of missing roles, are not the
-        // job's.
+        // A separate monitor keeps the scratch server's warnings, such as missing roles, out of the
+        // job.
         JobMonitor monitor = new JobMonitor((_, _, _) -> {});
         AtomicReference<String> stopped = new AtomicReference<>("");
         if (source.method().equals("libvirt")) {
@@ -124,7 +124,7 @@ public record DumpLoadCheck(Path home) {
         }
     }
 
-    /** A guest is not started: it would need the original's memory, and could take over its work. */
+    /** The VM is not started: it would need the original's memory, and could take over its work. */
     private DumpCheck.Builder checkGuest(PieceReader piece, String path, JobMonitor monitor) {
         String why;
         try {
@@ -144,7 +144,7 @@ public record DumpLoadCheck(Path home) {
                 "the disks were read, but this host could not start the guest: " + why);
     }
 
-    /** Those of the source's own server; a stand-in may know only its main one. */
+    /** Returns the settings of the source's server, or else of the default server, which may be all that a stand-in has. */
     private DatabaseConnectionConfig settings(Source source) throws IOException {
         boolean isBase = source.method().matches("pgbase|pgwal");
         String kind = isBase ? PgClientRunner.KIND : source.method();

@@ -19,13 +19,12 @@ final class LineFilterStream extends BlockInputStream {
     private boolean begins = true;
     private boolean ended;
 
-    /** Says what becomes of each line. */
+    /** Transforms each line. */
     interface Filter {
         /**
-         * What to write instead.
+         * Returns the replacement text.
          *
-         * @param part with its line break, where the line ends in it; empty at the end of the stream
-         * @param begins whether a line begins with it
+         * @param part all or part of a line, including any line break; empty at the end of the stream
          */
         String of(String part, boolean begins) throws IOException;
     }
@@ -40,7 +39,7 @@ final class LineFilterStream extends BlockInputStream {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** The reverse of {@link #raw}. */
+    /** The reverse of {@link #toRaw}. */
     static String text(String raw) {
         return new String(raw.getBytes(ISO_8859_1), UTF_8);
     }

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 
 /**
  * The binary logs of a local MariaDB server. One database's part is stored ({@link BinlogDatabaseFilter}), and decoded in a restore, which may
- * give it another name. A position is {@code FILE,OFFSET,BIRTH}: the file's first bytes tell it from another server's of that name.
+ * give it another name. A position is {@code FILE,OFFSET,FINGERPRINT}: the file's first bytes distinguish it from another server's file of that name.
  *
  * @param folder where the server writes them
  */
@@ -45,12 +45,12 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
 
     private static final String MAGIC = "fe62696e";
 
-    /** What is played is new to this server's own log, and must not claim an old place in it. */
+    /** Replayed transactions are new to this server's log, so they must not reuse their original GTIDs. */
     private static final Pattern OF_THE_OLD_LOG =
             Pattern.compile(
                     "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
 
-    /** The logs, where they can be played again; else the job's log says why not. */
+    /** Returns the server's logs if they can be replayed; otherwise logs the reason to the job. */
     static Optional<MariaDbBinlogs> of(
             MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
         if (server.server().get("logs").filter("no"::equals).isPresent()) {
@@ -81,7 +81,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         return Optional.empty();
     }
 
-    /** Where a dump that begins with these bytes stands in the logs. */
+    /** Parses the log position from the first bytes of a dump. */
     String position(byte[] head) throws IOException {
         Matcher found = IN_DUMP.matcher(new String(head, ISO_8859_1));
         if (!found.find()) {
@@ -99,7 +99,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
     }
 
-    /** Also refuses any other file that the server may name. */
+    /** Also rejects a file that is not a binary log, since the server could name any file. */
     private String birth(String name) throws IOException {
         try (InputStream in = open(name)) {
             String hex = HexFormat.of().formatHex(in.readNBytes(BIRTH_BYTES));
@@ -110,11 +110,11 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
     }
 
-    /** Adds the file of a position and all after it, as far as they are written now. */
+    /** Adds the position's log file and all later ones, up to their current size. */
     void add(String database, String position, DumpWriter logs) throws IOException {
         Matcher from = POSITION.matcher(position);
         if (!from.matches() || !birth(from.group(1)).equals(from.group(3))) {
-            throw new JobFailed("that one was of another server, or its logs were reset");
+            throw new JobFailed("that backup came from another server, or its logs were reset");
         }
         BinlogCoverageCheck.requireNoGap(server, logs);
         List<String[]> files =
@@ -151,8 +151,8 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     }
 
     /**
-     * Plays what followed a dump into its copy. A guest does that, who may change no other table: a statement that names the
-     * original database fails, and does not hit it.
+     * Replays the changes after a dump into its copy. It runs as a user restricted to the copy, so a statement that names the
+     * original database fails.
      */
     static void play(
             MariaDbClientRunner server,
@@ -194,8 +194,8 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
                         .mayStopReading()
                         .and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
         for (BinlogTimeFilter.Log log : surveyed) {
-            // 10.11 chooses events before it renames them. A decoder that does it after finds them
-            // in the second turn.
+            // MariaDB 10.11 filters events before renaming the database. The second pass serves
+            // decoders that filter afterwards.
             for (String chosen : List.of(original, copy)) {
                 try (InputStream statements =
                         decoder.and("--database=" + chosen, "-")

@@ -19,12 +19,11 @@ import java.util.regex.Pattern;
  * Runs client programs against a MariaDB or MySQL server; by default the local one, as the agent's user.
  *
  * @param isMySql whether MySQL's programs are used
- * @param guest a user to log in as instead of the configured one; empty for none
- * @param password of that user
+ * @param tempUser a user to log in as instead of the configured one; empty for none
+ * @param password the password of {@code tempUser}
  */
 record MariaDbClientRunner(
         DatabaseConnectionConfig server, boolean isMySql, String guest, String password) {
-    /** The databases that every server has. */
     static final List<String> OF_THE_SERVER =
             List.of("mysql", "sys", "information_schema", "performance_schema");
 
@@ -64,7 +63,7 @@ record MariaDbClientRunner(
                 : program;
     }
 
-    /** Writes statements that make a database again. Its name comes last, after {@code --}. */
+    /** Returns the dump command. Callers append the database name last, after {@code --}. */
     ExternalProgram dumper() {
         return program(isMySql ? "mysqldump" : "mariadb-dump")
                 .and(
@@ -73,7 +72,7 @@ record MariaDbClientRunner(
                         isMySql ? "--loose-set-gtid-purged=OFF" : "--loose-dump-history");
     }
 
-    /** Reads statements. In binary mode it obeys no {@code system}, {@code source} or {@code tee}, and it sends no file. */
+    /** Returns the client command. It ignores {@code system}, {@code source} and {@code tee}, and never sends local files. */
     ExternalProgram client(String database) {
         return program(isMySql ? "mysql" : "mariadb")
                 .and(
@@ -87,12 +86,12 @@ record MariaDbClientRunner(
                 .and(database.isEmpty() ? List.of() : List.of("--database=" + database));
     }
 
-    /** Runs statements in a database, or in none for an empty name. Answers rows whose columns are parted by tabs. */
+    /** Runs statements in a database (none if the name is empty) and returns tab-separated rows. */
     String sql(JobMonitor monitor, String database, String statements) throws IOException {
         return client(database).text(monitor, statements + ";\n");
     }
 
-    /** The rows of a query whose columns are all {@code HEX(...)}, and so may be any names. */
+    /** Runs a query and decodes its columns, which must all be {@code HEX(...)} so that any name survives. */
     List<List<String>> rows(JobMonitor monitor, String database, String query) throws IOException {
         List<List<String>> rows = new ArrayList<>();
         String answer = sql(monitor, database, query);
@@ -111,7 +110,10 @@ record MariaDbClientRunner(
         return rows;
     }
 
-    /** The server takes names that are no text. With a sign in their place, a statement would name something else. */
+    /**
+     * Rejects invalid UTF-8, which the server allows in names: with a replacement character, a statement would name another
+     * object.
+     */
     private static String text(String hex) throws JobFailed {
         byte[] bytes = HexFormat.of().parseHex(hex);
         String text = new String(bytes, UTF_8);
@@ -123,12 +125,11 @@ record MariaDbClientRunner(
         return text;
     }
 
-    /** The same of one column. */
+    /** Like {@link #queryRows}, for a single column. */
     List<String> names(JobMonitor monitor, String database, String query) throws IOException {
         return rows(monitor, database, query).stream().map(List::getFirst).toList();
     }
 
-    /** All but its own. */
     List<String> databases(JobMonitor monitor) throws IOException {
         return names(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
                 .stream()
@@ -148,7 +149,7 @@ record MariaDbClientRunner(
         return sql(monitor, database, "SELECT @@collation_database");
     }
 
-    /** As {@link #sql}; empty, and nothing in the job's log, where the user lacks a privilege for it. */
+    /** Like {@link #sql}, but returns empty, without logging, if the user lacks a privilege. */
     Optional<String> ifPermitted(String statement) throws IOException {
         JobMonitor quiet = new JobMonitor((_, _, _) -> {});
         quiet.allowSilence(Duration.ofMinutes(5));
@@ -162,7 +163,7 @@ record MariaDbClientRunner(
         }
     }
 
-    /** The quoted accounts with SELECT and EXECUTE on a database; none where this user may not ask. */
+    /** Returns the quoted accounts with SELECT and EXECUTE on a database; none if this user cannot read the grants. */
     List<String> readers(JobMonitor monitor, String database) throws IOException {
         String query =
                 """
@@ -177,12 +178,11 @@ record MariaDbClientRunner(
                         .toList();
     }
 
-    /** A name of Holdfast's own, as the pattern of a grant. */
+    /** Escapes a database name that Holdfast generated, for use as a GRANT pattern. */
     static String inGrant(String database) {
         return quoted(database).replace("_", "\\_");
     }
 
-    /** The guest's account, as statements name it. */
     String account() {
         return "'%s'@'%s'"
                 .formatted(
@@ -192,12 +192,12 @@ record MariaDbClientRunner(
                                 : "localhost");
     }
 
-    /** The server as a user reaches it who is yet to be {@linkplain #admit admitted}. */
+    /** Returns a runner for a temporary user with a new password. {@link #createUser} creates the account. */
     MariaDbClientRunner as(String user) {
         return new MariaDbClientRunner(server, isMySql, user, RestoreUndoLog.password());
     }
 
-    /** Makes a user who has all rights in one database, and no others. */
+    /** Creates a user with all privileges on one database only. */
     void admit(MariaDbClientRunner user, String database, JobMonitor monitor) throws IOException {
         sql(
                 monitor,
@@ -210,7 +210,6 @@ record MariaDbClientRunner(
                                 user.account()));
     }
 
-    /** A name in a statement. */
     static String quoted(String name) {
         return '`' + name.replace("`", "``") + '`';
     }
@@ -223,14 +222,14 @@ record MariaDbClientRunner(
                 : name;
     }
 
-    /** {@code user@host} in a statement. A role has no host. */
+    /** Quotes {@code user@host} for a statement. A role has no host. */
     static String quotedAccount(String account) {
         int at = account.lastIndexOf('@');
         String host = account.substring(at + 1);
         return quoted(account.substring(0, at)) + (host.isEmpty() ? "" : "@" + quoted(host));
     }
 
-    /** Without the password. */
+    /** Omits the password. */
     @Override
     public String toString() {
         return server.file().toString();

@@ -69,7 +69,7 @@ record MariaDbCodeDefinition(
         return new MariaDbCodeDefinition(object, settings, databaseCollation, edit.apply(create));
     }
 
-    /** The client script that creates the object in a database, and leaves that with its {@code collation}. */
+    /** Returns a client script that creates the object and then resets the database to {@code collation}. */
     String script(String collation) {
         // Random, so that no body contains it. The client takes at most 15 characters.
         String delimiter = "~" + UUID.randomUUID().toString().substring(24);

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /**
  * Filters a dump as it is piped into the database client. It records which object each line belongs to, so that an error can name its object,
- * and takes out the views, which {@link MariaDbStoredCodeDao} creates. The thread that reads errors may ask while another one filters.
+ * and takes out the views, which {@link MariaDbStoredCodeDao} creates. Thread-safe.
  */
 final class MariaDbDumpLoadFilter implements LineFilterStream.Filter {
     private static final int MAX_VIEW_BYTES = 64 << 20;

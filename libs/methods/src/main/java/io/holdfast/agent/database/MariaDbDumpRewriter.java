@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Rewrites a MariaDB dump so that it loads into a database of any name. It takes the old name out of the three places where the dump
- * has it, and joins rows: a dump has one statement for each row, so that a new row moves no other, and loads slowly that way.
+ * Rewrites a MariaDB dump so that it loads into a database of any name. It removes the old name from the three places where it
+ * occurs. It also batches inserts: a dump has one statement per row, which deduplicates well but loads slowly.
  */
 public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
     private static final int MOST_JOINED = 1 << 18;
@@ -28,16 +28,12 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
         this.sequence = Pattern.compile("\\b(nextval|lastval|setval)\\(" + qualifier.pattern());
     }
 
-    /**
-     * Filters a dump.
-     *
-     * @param database of which it was made
-     */
+    /** @param database the name of the dumped database */
     public static InputStream of(InputStream dump, String database) {
         return new LineFilterStream(dump, new MariaDbDumpRewriter(database));
     }
 
-    /** Finds a database's name before that of a table, in a line of {@link LineFilterStream}. */
+    /** Returns a pattern that matches {@code database.} before a table name, in a {@link LineFilterStream} line. */
     static Pattern qualifier(String database) {
         String name = LineFilterStream.raw(database);
         return Pattern.compile(

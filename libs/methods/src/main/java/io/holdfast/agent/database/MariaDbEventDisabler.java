@@ -6,21 +6,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Changes the status in the statements that make or alter events, so that none runs in a database that is being built. There,
- * an event that was enabled is <em>parked</em>: it has the status {@code DISABLE ON SLAVE}, which no other one keeps.
+ * Rewrites the status in CREATE and ALTER EVENT statements, so that no event runs in a staging database. There, an enabled
+ * event is <em>parked</em>: it gets the status {@code DISABLE ON SLAVE}, which no other event keeps.
  */
 public final class MariaDbEventDisabler implements LineFilterStream.Filter {
     private static final String PARKED = "DISABLE ON SLAVE";
     private static final int MOST_HELD = 1 << 18;
 
-    /** Spaces and comments. What stands in a comment with a version is read, as the server reads it. */
+    /** Whitespace and comments. The content of a versioned comment counts as SQL, as it does for the server. */
     private static final String GAP =
             "(?:\\s|/\\*M?!\\d*+|\\*/|/\\*.*?(?:\\*/|\\z)|(?:#|--(?=\\s))[^\\n]*+)*+";
 
     private static final String WORD =
             "(?:[\\w$\\x80-\\xff]++|`(?:[^`]|``)*+`?|\"(?:[^\"]|\"\")*+\"?|'(?:[^'\\\\]|\\\\.|'')*+'?)";
 
-    /** Up to the status, or to where it would stand. A space means a {@link #GAP}. */
+    /** Matches an event statement up to its optional status. Each space stands for a {@link #GAP_REGEX}. */
     private static final Pattern HEAD =
             Pattern.compile(
                     (" (?:(?<create>CREATE)|ALTER)\\b (?:OR REPLACE )?"
@@ -39,13 +39,13 @@ public final class MariaDbEventDisabler implements LineFilterStream.Filter {
     private final StringBuilder held = new StringBuilder();
     private boolean passing;
 
-    /** What becomes of the enabled events, and of the parked ones. */
+    /** The new status of enabled and of parked events. */
     public enum Change {
-        /** On the way into a database that is being built. */
+        /** For loading into the staging database. */
         PARK(PARKED, "DISABLE"),
-        /** From there into their own database. */
+        /** For moving from the staging database to the original one. */
         WAKE("ENABLE", "ENABLE"),
-        /** Into any other. */
+        /** For moving to a database with another name. */
         DISABLE("DISABLE", "DISABLE");
 
         private final String enabled;
@@ -57,20 +57,18 @@ public final class MariaDbEventDisabler implements LineFilterStream.Filter {
         }
     }
 
-    /** A statement of interest begins a line with {@code first}, and ends one with {@code last}. */
     private MariaDbEventDisabler(Change change, String first, String last) {
         this.change = change;
         this.first = first;
         this.last = last;
     }
 
-    /** Filters a dump. */
     public static InputStream inDump(InputStream dump, Change change) {
         return new LineFilterStream(
                 dump, new MariaDbEventDisabler(change, "/*!50106 CREATE", ";;\n"));
     }
 
-    /** Parks the events in a decoded binary log, which has statements as people wrote them. */
+    /** Parks the events in a decoded binary log, whose statements are not normalized. */
     static InputStream inLog(InputStream log) {
         return new LineFilterStream(log, new MariaDbEventDisabler(Change.PARK, "", "/*!*/;\n"));
     }
@@ -92,7 +90,6 @@ public final class MariaDbEventDisabler implements LineFilterStream.Filter {
         return statement;
     }
 
-    /** Changes one statement. */
     static String changed(String statement, Change change) {
         Matcher head = HEAD.matcher(statement);
         if (!head.lookingAt()) {

@@ -51,7 +51,10 @@ final class MariaDbGrants {
                         .noneMatch(grant -> grant.has(privilege));
     }
 
-    /** Of a grantee's patterns that match, the server applies only one: the name itself, or else any, as far as we can tell. */
+    /**
+     * The server applies only one of a grantee's matching patterns: the exact name if present. Otherwise the choice is unknown,
+     * so all must grant the privilege.
+     */
     boolean onDatabase(String privilege, String database) {
         Map<String, Boolean> byPattern = new HashMap<>();
         Map<String, Boolean> byName = new HashMap<>();
@@ -77,7 +80,10 @@ final class MariaDbGrants {
                         .anyMatch(grant -> grant.has(privilege));
     }
 
-    /** The database as a new grant must spell it, so that it adds to the existing grant and is not shadowed by it. */
+    /**
+     * Returns the database pattern that a new grant must use, so that it extends the existing grant instead of being shadowed
+     * by it.
+     */
     String spelling(String database) {
         String quoted = MariaDbClientRunner.quoted(database);
         return grants.stream()

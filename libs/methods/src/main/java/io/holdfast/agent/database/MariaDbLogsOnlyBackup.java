@@ -13,7 +13,7 @@ import java.util.Optional;
  * the logs since, which is what {@code --until} needs. The source is reported as failed, so the backup does not count as good.
  */
 final class MariaDbLogsOnlyBackup {
-    /** The size that an outcome gives a source that has failed. */
+    /** The file count that marks a source as failed in an outcome. */
     private static final long FAILED = -1;
 
     private Optional<String> warning = Optional.empty();

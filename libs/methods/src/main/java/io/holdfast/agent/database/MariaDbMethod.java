@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: one database as statements, and of MariaDB its
+ * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: an SQL dump of one database and, for MariaDB, its
  * {@link MariaDbBinlogs}.
  *
  * @param home the agent's folder
@@ -174,7 +174,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 (from, into) -> logs.get().add(database, from, into));
     }
 
-    /** Stores and closes them. @return where they stand in the logs */
+    /**
+     * Stores and closes the stream.
+     *
+     * @return the dump's binary log position
+     */
     private static String add(
             InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
             throws IOException {

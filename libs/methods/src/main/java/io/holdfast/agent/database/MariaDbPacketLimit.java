@@ -20,12 +20,11 @@ final class MariaDbPacketLimit {
 
     private static final String NOTE = "longest-line";
 
-    /** Room for the protocol's own bytes. */
     private static final int MARGIN = 1024;
 
     private MariaDbPacketLimit() {}
 
-    /** Passes a dump through, and notes its longest line at its end. */
+    /** Passes a dump through and records the length of its longest line. */
     static InputStream measured(InputStream in, DumpWriter dump) {
         return new BlockInputStream() {
             private long length;
@@ -56,10 +55,10 @@ final class MariaDbPacketLimit {
     }
 
     /**
-     * Raises the limit until the restore ends, where the dump may need that. A dry run only checks that it could.
+     * Raises the limit until the restore ends, if the dump may need it. A dry run only checks the privilege.
      *
-     * @param size of the dump, which bounds the lines of a dump from 0.2: that has no note
-     * @param playsLogs whether binary logs follow, whose longest statement is unknown
+     * @param size the dump's size, used as an upper bound for release 0.2 dumps, which record no line length
+     * @param replaysLogs whether binary logs follow, whose longest statement is unknown
      */
     static void prepare(
             MariaDbClientRunner server,

@@ -22,7 +22,7 @@ import java.util.Set;
 
 /** One restore of a MariaDB or MySQL database. It is built in a staging database, which then {@linkplain MariaDbStagingSwap replaces} the target. */
 final class MariaDbRestore {
-    /** Packet too large, and the lost connections that it often shows as. */
+    /** "Packet too large", and the lost-connection errors that it often causes. */
     private static final Set<Integer> PACKET_ERRORS = Set.of(1153, 2006, 2013);
 
     private final MariaDbClientRunner server;
@@ -174,7 +174,7 @@ final class MariaDbRestore {
         failures.add(Map.of(object.get(), failure));
     }
 
-    /** Plays the binary logs, and returns the views as they are afterwards. */
+    /** Replays the binary logs and returns the resulting views. */
     private List<MariaDbCodeDefinition> play(
             StoredDump base, String original, Instant until, List<MariaDbCodeDefinition> dumped)
             throws IOException {
@@ -184,7 +184,8 @@ final class MariaDbRestore {
                     "User " + guest.account(),
                     lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));
             server.admit(guest, staging, playing.lasting());
-            // A logged view on another view is created only if that one's definer can read here.
+            // The logs can create a view on another view only if the latter's definer can read the
+            // staging database.
             for (String reader : server.readers(monitor, original)) {
                 String privilege =
                         "SELECT, EXECUTE ON " + MariaDbClientRunner.inGrant(staging) + ".*";
@@ -230,7 +231,10 @@ final class MariaDbRestore {
         return views;
     }
 
-    /** The staging database's code as the target needs it. {@code known} definitions are not read back from the server. */
+    /**
+     * Returns the staging database's stored code, rewritten for the target. {@code known} definitions are not read back from
+     * the server.
+     */
     private List<MariaDbCodeDefinition> code(List<MariaDbCodeDefinition> known, Change events)
             throws IOException {
         MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, staging, monitor);
@@ -253,7 +257,7 @@ final class MariaDbRestore {
         return code;
     }
 
-    /** A restore does not remove what the backup lacks only because its user could not see it. */
+    /** Returns the target's objects that may have been hidden from the backup user, which a restore must not remove. */
     private List<MariaDbCodeDefinition> liveObjectsToKeep(
             List<String> hidden, List<MariaDbCodeDefinition> restored) throws IOException {
         List<String> tables = new ArrayList<>(server.tables(monitor, target));

@@ -34,7 +34,11 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
 
     private static final String ACCOUNTS = "SELECT HEX(CONCAT(user, '@', host)) FROM mysql.user";
 
-    /** Warns of definers that the server lacks. Answers that for an outcome, or nothing. */
+    /**
+     * Warns about definers that the server lacks.
+     *
+     * @return a suffix for the outcome message, or ""
+     */
     String missingDefiners() throws IOException {
         List<String> definers = new ArrayList<>(server.names(monitor, database, DEFINERS));
         if (definers.isEmpty()) {
@@ -75,7 +79,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
                         .keySet());
     }
 
-    /** For the outcome of a restore that is done, which a failed question must not turn into a failure. */
+    /** Returns a suffix for the outcome message. Never throws, because the restore has already succeeded. */
     String viewsThatNeedGrants() {
         try {
             List<String> views = invalidViews();
@@ -91,7 +95,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
         }
     }
 
-    /** For an outcome, where the events are disabled; nothing if there are none. */
+    /** Returns a suffix for the outcome message that lists the events as disabled, or "" if there are none. */
     String disabledEvents() throws IOException {
         List<String> events = server.names(monitor, database, EVENTS);
         return events.isEmpty()
@@ -100,7 +104,11 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
                         .formatted(NameListFormat.some(events));
     }
 
-    /** Warns of code that still names the database of which this one is a copy. Answers that for an outcome, or nothing. */
+    /**
+     * Warns about stored code that still refers to the original database.
+     *
+     * @return a suffix for the outcome message, or ""
+     */
     String codeThatNames(String original) throws IOException {
         String qualifier =
                 "(^|[^\\w$.`\"])[`\"]?"

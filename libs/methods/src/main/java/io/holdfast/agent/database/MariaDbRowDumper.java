@@ -55,12 +55,12 @@ final class MariaDbRowDumper extends BlockInputStream {
     private String last = "";
     private int table;
 
-    /** The place of the next value in its row; -1 between rows. */
+    /** The index of the next column; -1 between rows. */
     private int column = -1;
 
     private boolean inValue;
 
-    /** @param printed what the client prints for {@link #script} */
+    /** @param clientOutput the client's output for {@link #script} */
     MariaDbRowDumper(InputStream printed, List<MariaDbTable> tables) {
         this.printed = printed;
         this.tables = tables;
@@ -68,9 +68,9 @@ final class MariaDbRowDumper extends BlockInputStream {
     }
 
     /**
-     * Begins the dump. It says where it stands in the binary log as the dump program does. The caller closes it.
+     * Starts the dump, which states its binary log position in the dump program's format. The caller closes it.
      *
-     * @param locks whether writers must wait, because a table has no transactions
+     * @param lockTables whether to block writers, because a table is not transactional
      */
     static InputStream open(
             MariaDbClientRunner server,
@@ -91,7 +91,7 @@ final class MariaDbRowDumper extends BlockInputStream {
                         tables);
         try {
             rows.out.append(rows.position());
-            // After the moment of the rows, so that no sequence is behind them.
+            // Dumped after the snapshot began, so that no sequence lags behind the rows.
             rows.out.append(
                     definitions(server, database, monitor, "--routines", "--skip-triggers"));
             rows.last =
@@ -143,17 +143,16 @@ final class MariaDbRowDumper extends BlockInputStream {
         script.append("SHOW STATUS LIKE 'Binlog_snapshot_%'; SELECT '" + BEGUN + "', 0;\n");
         for (MariaDbTable one : tables) {
             script.append(one.select(ROW) + ";\nSELECT '" + TABLE_ENDS + "', @@error_count;\n");
-            script.append(locks ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // it may be altered again
+            script.append(locks ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // releases the metadata lock
         }
         return script.toString();
     }
 
-    /** Each char is one byte. */
     private static String chars(byte[] bytes) {
         return new String(bytes, ISO_8859_1);
     }
 
-    /** Waits until the session has its moment. */
+    /** Waits until the snapshot has begun, and returns its log position as an SQL comment. */
     String position() throws IOException {
         Map<String, String> status = new HashMap<>();
         while (!status.containsKey(BEGUN)) {
@@ -192,7 +191,7 @@ final class MariaDbRowDumper extends BlockInputStream {
             column = 0;
             return;
         }
-        // The client may take an error in the middle of a table for its end.
+        // The client may mistake an error in the middle of a table for its end.
         if (!kind.equals(TABLE_ENDS) || !word().equals("0")) {
             throw new JobFailed(
                     "The server did not return all rows of table " + tables.get(table).name());
@@ -200,7 +199,7 @@ final class MariaDbRowDumper extends BlockInputStream {
         out.append("COMMIT;\n");
         table++;
         if (table == tables.size()) {
-            var _ = printed.read(); // fails unless the client has ended well
+            var _ = printed.read(); // throws if the client failed
             out.append(last);
         }
     }
@@ -223,7 +222,7 @@ final class MariaDbRowDumper extends BlockInputStream {
         }
     }
 
-    /** The client writes a zero, a tab, a line break and a backslash as a statement does. */
+    /** The client already escapes NUL, tab, newline and backslash as SQL requires. */
     private void goOnWithValue(Kind kind) throws IOException {
         while (out.length() < BLOCK) {
             int b = take();
@@ -256,7 +255,6 @@ final class MariaDbRowDumper extends BlockInputStream {
         };
     }
 
-    /** A short field. */
     private String word() throws IOException {
         StringBuilder word = new StringBuilder();
         for (int b = take(); b != '\t' && b != '\n'; b = take()) {

@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs a script in one client session and tells which statements failed. Scripts and rows are {@linkplain LineFilterStream#raw raw}. */
+/** Runs a script in one client session and reports which statements failed. Scripts and rows are {@linkplain LineFilterStream#raw raw}. */
 record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonitor monitor) {
     /** An open transaction on the old tables holds up a restore for a minute at most. */
     static final String SESSION = "SET lock_wait_timeout = 60, foreign_key_checks = 0;\n";
@@ -39,7 +39,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
                     3, 1021, 1026, 1114, 1197, 1037, 1041, 1053, 1153, 1205, 1206, 1213, 1290, 1836,
                     1317, 1927, 1969);
 
-    /** An error as the client prints it; code and line are 0 where it names none. */
+    /** An error printed by the client; code and line are 0 if it gives none. */
     record Failure(int code, long line, String message) {
         /** Whether the statement is at fault, and not the connection or the state of the server. */
         boolean isOfStatement() {
@@ -53,7 +53,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
         }
     }
 
-    /** Takes each failure, and throws to end the session. */
+    /** Receives each failure. May throw to end the session. */
     interface Handler {
         void failed(Failure failure) throws JobFailed;
     }
@@ -62,9 +62,9 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
     record Result<T>(Map<T, Failure> failures, List<String> rows) {}
 
     /**
-     * Runs the statements of each item, and goes on after a statement that fails.
+     * Runs each item's statements, continuing after a failed statement.
      *
-     * @throws JobFailed when the connection or the server fails
+     * @throws JobFailed if the connection or the server fails
      */
     <T> Result<T> each(List<T> items, Function<T, String> statements) throws IOException {
         Result<T> result = new Result<>(new LinkedHashMap<>(), new ArrayList<>());
@@ -80,8 +80,8 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
             line += text.chars().filter(c -> c == '\n').count();
             script.append(text);
         }
-        // The session runs to its end: the server may still run the statement of a killed client,
-        // after the caller has undone its work.
+        // Let the session finish: the server may still run a killed client's statement after the
+        // caller has rolled back.
         List<Failure> failures = new ArrayList<>();
         try {
             run(
@@ -109,7 +109,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
         return result;
     }
 
-    /** @param force whether the client goes on after an error */
+    /** @param force whether the client continues after an error */
     void run(InputStream script, boolean force, Handler handler, Consumer<String> rows)
             throws IOException {
         ExternalProgram client =

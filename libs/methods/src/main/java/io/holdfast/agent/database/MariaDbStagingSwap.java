@@ -65,7 +65,7 @@ final class MariaDbStagingSwap {
         this.old = restore.name("old");
     }
 
-    /** Refuses a database to whose tables another one has foreign keys, for these would follow the old tables. */
+    /** Refuses a database that other databases reference by foreign keys, because the keys would follow the renamed old tables. */
     static void requireReplaceable(MariaDbClientRunner server, String target, JobMonitor monitor)
             throws IOException {
         List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
@@ -77,7 +77,7 @@ final class MariaDbStagingSwap {
         }
     }
 
-    /** Gives the target the staged tables and this code, ends the restore, and drops what is left of both databases. */
+    /** Moves the staged tables into the target, creates the stored code, commits the restore and schedules the cleanup. */
     void replace(List<MariaDbCodeDefinition> code, MariaDbFailedObjects failures)
             throws IOException {
         MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, lasting);
@@ -214,7 +214,7 @@ final class MariaDbStagingSwap {
                 _ -> change("ALTER DATABASE COLLATE '" + was + "'"));
     }
 
-    /** Creates what is missing of the old code. */
+    /** Recreates the dropped objects of the original database. */
     private void putBack(MariaDbStoredCodeDao live, MariaDbStoredCodeDao.Read oldCode)
             throws IOException {
         Set<MariaDbObject> present = Set.copyOf(live.list());

@@ -29,14 +29,14 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
             WHERE HEX(routine_schema) = HEX(DATABASE()) AND routine_type = 'FUNCTION' AND security_type = 'DEFINER'\
             """;
 
-    /** The definitions that the server shows, and why it does not show the others. */
+    /** The definitions that could be read, and the errors for the others. */
     record Read(List<MariaDbCodeDefinition> definitions, Map<MariaDbObject, Failure> failures) {}
 
     private MariaDbScriptRunner batch() {
         return new MariaDbScriptRunner(server, database, monitor);
     }
 
-    /** In the order of creation. */
+    /** Returns the objects in the order in which they must be created. */
     List<MariaDbObject> list() throws IOException {
         return server.rows(monitor, database, OBJECTS).stream()
                 .map(row -> new MariaDbObject(Kind.of(row.getFirst()), row.getLast()))
@@ -76,12 +76,12 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
         return read;
     }
 
-    /** Drops as many as can be dropped, the last one first. What stays fails the step that it is in the way of. */
+    /** Drops the objects in reverse order, ignoring failures: a leftover object fails the later step that conflicts with it. */
     void drop(List<MariaDbObject> objects) throws IOException {
         var _ = batch().each(objects.reversed(), MariaDbObject::drop);
     }
 
-    /** Creates the objects of one kind after the other, so that no event starts in a restore that fails before. */
+    /** Creates the objects kind by kind, events last, so that no event starts if an earlier step fails. */
     void create(List<MariaDbCodeDefinition> definitions, MariaDbFailedObjects failures)
             throws IOException {
         failures.add(run(only(definitions, Kind::isRoutine), UnaryOperator.identity()));

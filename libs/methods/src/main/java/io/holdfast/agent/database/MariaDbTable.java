@@ -15,14 +15,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A table whose rows belong into a dump.
+ * A table whose rows are dumped.
  *
- * @param columns those that a row is made of: no generated ones
- * @param isPlain whether these are the very columns that an {@code INSERT} without names expects
- * @param hasHistory whether its old rows are dumped, too
+ * @param columns the stored columns, without generated ones
+ * @param isPlain whether an {@code INSERT} needs no column list
+ * @param hasHistory whether its system-versioned history is dumped, too
  */
 record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean hasHistory) {
-    /** The rows of these engines are another table's, and the dump program leaves them out, too. */
+    /** These engines show other tables' rows. The dump program skips them, too. */
     private static final Set<String> FOREIGN =
             Set.of("MRG_MYISAM", "MRG_ISAM", "FEDERATED", "CONNECT", "OQGRAPH", "SPIDER", "VP");
 
@@ -32,7 +32,7 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
             WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1\
             """;
 
-    /** Of a column: text whose way to UTF-8 and back may change it, because bytes have no letter there, or share one. */
+    /** Matches text columns whose character set may not survive a round trip through UTF-8. */
     private static final String IS_CODED =
             """
             (data_type NOT IN ('enum', 'set') AND COALESCE(character_set_name, 'binary')
@@ -54,25 +54,24 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
     private static final Pattern BYTES =
             Pattern.compile(".*(binary|blob|geom.*|point|linestring|polygon|vector)");
 
-    /** How a value travels. */
+    /** How a value is encoded in the dump. */
     enum Kind {
         TEXT,
         BYTES,
         /** Text, as the bytes that the server keeps. */
         CODED,
-        /** As a number: a text would be taken for its bytes. */
+        /** Dumped as a number, because a string would be interpreted as its bytes. */
         BITS,
         /** As a DOUBLE, which holds it exactly. The server writes six digits of a FLOAT that has no scale. */
         FLOAT;
 
-        /** Whether a statement has it in hex digits. */
         boolean isHex() {
             return this == BYTES || this == CODED;
         }
     }
 
     record Column(String name, Kind kind) {
-        /** Two fields: the client writes NULL as it writes the text 'NULL'. */
+        /** Selects a null flag and the value, because the client prints NULL and 'NULL' alike. */
         private String selected() {
             String column = quoted(name);
             return column
@@ -86,13 +85,12 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
         }
     }
 
-    /** Whether a table of a database may be {@linkplain #isInexact inexact}. One short question. */
+    /** A cheap check for whether the database may have an {@linkplain #isInexact inexact} table. */
     static boolean mayBeInexact(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
         return !server.sql(monitor, database, ANY_INEXACT).isEmpty();
     }
 
-    /** All of a database. */
     static List<MariaDbTable> of(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
         boolean takesHistory =
@@ -161,7 +159,7 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
                 .anyMatch(column -> column.kind() == Kind.FLOAT || column.kind() == Kind.CODED);
     }
 
-    /** Asks for its rows, each behind a first field. */
+    /** Returns a query for all rows, each prefixed with a marker field. */
     String select(String first) {
         return "SELECT '%s'%s FROM %s%s"
                 .formatted(
@@ -173,7 +171,6 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
                         hasHistory ? " FOR SYSTEM_TIME ALL" : "");
     }
 
-    /** What stands before the values of a row. */
     String insert() {
         String names =
                 columns.stream()

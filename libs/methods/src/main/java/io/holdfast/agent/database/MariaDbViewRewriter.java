@@ -17,7 +17,7 @@ final class MariaDbViewRewriter {
 
     /**
      * @param create a {@linkplain LineFilterStream#raw raw} statement
-     * @param tables the database's tables and views, which tell {@code from shop.t} from {@code extract(year from shop.day)}
+     * @param tables the database's tables and views, needed to distinguish {@code from shop.t} from {@code extract(year from shop.day)}
      */
     static String moved(String create, String from, String to, Set<String> tables) {
         String old = LineFilterStream.raw(MariaDbClientRunner.quoted(from));

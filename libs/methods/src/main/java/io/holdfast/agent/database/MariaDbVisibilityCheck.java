@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * Checks what the backup user can see of a database. The server hides tables, triggers and routines from a user who lacks privileges, and
  * the dump program then succeeds without them. Any other missing privilege fails it.
  *
- * @param account as a statement names it
+ * @param account the user, quoted for SQL
  * @param onMariaDb whether the server is MariaDB, whichever programs reach it
  */
 record MariaDbVisibilityCheck(
@@ -70,7 +70,7 @@ record MariaDbVisibilityCheck(
         }
     }
 
-    /** The kinds that {@link #check} has noted. */
+    /** Returns the kinds of objects that {@link #check} recorded as possibly missing. */
     static List<String> hiddenFrom(StoredDump dump) {
         return Stream.of(TABLES, TRIGGERS, ROUTINES)
                 .filter(dump.note(NOTE).orElse("")::contains)
@@ -90,7 +90,7 @@ record MariaDbVisibilityCheck(
                         : grants.global("SELECT", database));
     }
 
-    /** The statements that give this user all that a dump needs. */
+    /** Returns advice with the GRANT statements that this user needs for a dump. */
     String advice() {
         return "As an administrator, run: GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, EXECUTE ON %s.* TO %s; GRANT %s TO %2$s;"
                 .formatted(

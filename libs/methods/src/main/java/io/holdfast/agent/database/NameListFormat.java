@@ -11,7 +11,7 @@ final class NameListFormat {
 
     private NameListFormat() {}
 
-    /** The first names, and how many follow. */
+    /** Lists the first names and counts the rest. */
     static String some(List<String> names) {
         int more = names.size() - IN_A_LINE;
         return String.join(", ", names.stream().limit(IN_A_LINE).toList())
@@ -19,15 +19,15 @@ final class NameListFormat {
     }
 
     /**
-     * Warns of all names, in several lines if they are many, and in none if there are none.
+     * Logs warnings that list all names; none if there are no names.
      *
-     * @param sentence has one {@code %s} for the names
+     * @param format has one {@code %s} for the names
      */
     static void warn(JobMonitor monitor, String sentence, List<String> names) {
         lines(sentence, names).forEach(monitor::warn);
     }
 
-    /** As {@link #warn}, of things that a backup lacks. Each restore repeats it. */
+    /** Like {@link #warn}, for items missing from a backup. Each restore repeats the warning. */
     static void lacks(JobMonitor monitor, String sentence, List<String> names) {
         lines(sentence, names).forEach(monitor::lacks);
     }

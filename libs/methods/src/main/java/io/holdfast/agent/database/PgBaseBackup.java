@@ -15,12 +15,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Takes a base backup of a PostgreSQL server, and adds the WAL that it has archived since the one before. */
+/** Takes a base backup of a PostgreSQL server, and adds the WAL that it has archived since the previous one. */
 final class PgBaseBackup {
     /** The data folder of a server without tablespaces. */
     static final String BASE = "base.tar";
 
-    /** That of a server with tablespaces. An agent of 0.2 must not find it: its recovery would write into the original's tablespaces. */
+    /**
+     * The data folder of a server with tablespaces. The name hides it from 0.2 agents, whose recovery would write into the
+     * original's tablespaces.
+     */
     static final String BASE_WITH_TABLESPACES = "data.tar";
 
     /** The stream of a tablespace, by its oid. */
@@ -28,10 +31,10 @@ final class PgBaseBackup {
 
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** For the server to archive its last segment: two minutes. */
+    /** Gives the server two minutes to archive its last segment. */
     private static final int ARCHIVE_POLLS = 600;
 
-    /** A commit in the log: recovery stops at a moment only when it finds one after it. */
+    /** Writes a commit record: recovery stops at a target time only if it finds a later commit. */
     private static final String COMMIT = "DO $$ BEGIN PERFORM txid_current(); END $$; ";
 
     private PgBaseBackup() {}
@@ -90,7 +93,11 @@ final class PgBaseBackup {
         }
     }
 
-    /** Has the server keep its WAL from now on. @return empty, with a warning, if it cannot */
+    /**
+     * Creates the slot that retains the server's WAL.
+     *
+     * @return empty, with a warning, on failure
+     */
     private static Optional<PgWalSlot> prepareShipping(PgClientRunner postgres, DumpWriter dump)
             throws IOException {
         try {
@@ -103,7 +110,7 @@ final class PgBaseBackup {
         }
     }
 
-    /** The folder of archived WAL; where this backup cannot keep any, the job's log says why. */
+    /** Returns the folder of archived WAL; empty, with the reason logged, if this backup cannot include any. */
     private static Optional<Path> walArchive(PgClientRunner postgres, JobMonitor monitor)
             throws IOException {
         Path settings = postgres.server().file();
@@ -170,7 +177,7 @@ final class PgBaseBackup {
         }
     }
 
-    /** A receiver that cannot run, as for lack of scratch space or WAL senders, must not cost the backup. */
+    /** Falls back to a plain copy if the WAL receiver cannot run, for example for lack of scratch space or WAL senders. */
     private static void copyForShipping(
             PgClientRunner postgres, PgWalSlot slot, List<String> tablespaces, DumpWriter dump)
             throws IOException {
@@ -251,7 +258,7 @@ final class PgBaseBackup {
         String last = now[1];
         long segmentBytes = Long.parseLong(now[2]);
         if (!position.matches(now[0] + "," + last.substring(0, 8) + "[0-9A-F]{16}")) {
-            throw new JobFailed("that one was from another server or timeline");
+            throw new JobFailed("that backup came from another server or timeline");
         }
         for (int i = 0; archive.resolve(last).toFile().length() != segmentBytes; i++) {
             if (i == ARCHIVE_POLLS) {

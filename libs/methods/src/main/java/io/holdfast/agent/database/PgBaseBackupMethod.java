@@ -9,8 +9,7 @@ import java.util.List;
 
 /**
  * The method {@code pgbase://SERVER}: a whole PostgreSQL server, by {@code pg_basebackup}, with the WAL that it has archived
- * since the backup before. A restore to {@code pgbase:///FOLDER} makes a data folder, lets a private server recover it, and
- * stops that again: what is reported as restored has come up once.
+ * since the previous backup. A restore to {@code pgbase:///FOLDER} creates a data folder and recovers it with a temporary server, which proves that it starts.
  *
  * @param home the agent's folder
  */

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /** One restore of a base backup, with its shipped or archived WAL, into a new data folder. */
 final class PgBaseRestore {
-    /** The parameter that names a folder for the tablespaces, and that folder in the target by default. */
+    /** The parameter that names the tablespace folder; also that folder's default name. */
     static final String TABLESPACES = "tablespaces";
 
     /** The parameter that names the library of an extension which replays WAL records of its own. */
@@ -47,7 +47,7 @@ final class PgBaseRestore {
         this.archive = hasTablespaces ? PgBaseBackup.BASE_WITH_TABLESPACES : PgBaseBackup.BASE;
     }
 
-    /** @return what was done, or would be */
+    /** @return the outcome message */
     String run() throws IOException {
         checkMachine();
         long backupStart =
@@ -262,7 +262,7 @@ final class PgBaseRestore {
         }
     }
 
-    /** Creates a folder that a failed restore leaves as it was. */
+    /** Creates a folder, and reverts it if the restore fails. */
     private void createUndoably(Path path, RestoreUndoLog undo) throws IOException {
         String depth = Files.exists(path) ? "1" : "0";
         folder.with(undo.lasting()).createFolder(path);
@@ -281,7 +281,7 @@ final class PgBaseRestore {
         return location;
     }
 
-    /** @return what the outcome says of the configuration, and how to start the server */
+    /** @return the part of the outcome message about the configuration and how to start the server */
     private String recover(PgWalScan baseWal, Optional<PgWalScan> logs, RestoreUndoLog undo)
             throws IOException {
         Optional<PgWalRecord> target = logs.flatMap(PgWalScan::target);

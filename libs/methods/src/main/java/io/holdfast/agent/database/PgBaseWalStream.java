@@ -41,7 +41,7 @@ final class PgBaseWalStream implements AutoCloseable {
     private long checkedNanos;
     private Optional<PgWalFingerprint> backupEnd = Optional.empty();
 
-    /** @param start where the server was before the copy */
+    /** @param start the WAL position before the copy */
     PgBaseWalStream(PgClientRunner postgres, PgWalSlot slot, PgWalRange start, DumpWriter dump)
             throws IOException {
         this.postgres = postgres;
@@ -80,7 +80,11 @@ final class PgBaseWalStream implements AutoCloseable {
         return backupEnd.orElseThrow();
     }
 
-    /** Waits for the WAL of the copy that has ended. @return the names of its segments */
+    /**
+     * Waits for the WAL of the finished copy.
+     *
+     * @return the names of its segments
+     */
     private List<String> finish(long backupStart) throws IOException {
         long end = start.segmentStart(receiver.poll(receiver.received()).flushed());
         while (receiver.received() < end) {

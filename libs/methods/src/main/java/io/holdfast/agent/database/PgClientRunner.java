@@ -26,7 +26,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     /** The databases that most servers let everybody connect to. */
     static final List<String> MAINTENANCE = List.of("postgres", "template1");
 
-    /** The name of its file of settings. */
+    /** The base name of the settings file. */
     static final String KIND = "postgres";
 
     private static final Map<String, String> VARIABLES =
@@ -37,7 +37,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                     "password", "PGPASSWORD",
                     "ca", "PGSSLROOTCERT");
 
-    /** Connects by the first of some databases that lets this user in: any of them may be dropped, closed or damaged. */
+    /** Connects through the first database that accepts this user; any of them may be dropped, closed or damaged. */
     static PgClientRunner connect(
             DatabaseConnectionConfig server, JobMonitor monitor, List<String> databases)
             throws IOException {
@@ -65,7 +65,10 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
         return connecting(programs(name).getFirst(), database);
     }
 
-    /** Lets a program connect. The database goes by the environment: as an argument, a name may be a connection string. */
+    /**
+     * Adds the connection settings. The database is passed in the environment, because an argument could be read as a
+     * connection string.
+     */
     ExternalProgram connecting(ExternalProgram client, String database) {
         ExternalProgram program =
                 client.with("PGDATABASE", database)
@@ -84,7 +87,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
         return program;
     }
 
-    /** Reads statements, and answers bare rows whose columns are parted by '|'. Never for what another client has written. */
+    /** Returns a {@code psql} command that prints bare rows with '|' between columns. Never feed it SQL from another client. */
     ExternalProgram psql(String database) throws IOException {
         return client("psql", database)
                 .with("PGCLIENTENCODING", "UTF8")
@@ -101,7 +104,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
         return psql(maintenance).text(monitor, script(statements));
     }
 
-    /** The same for an answer of any size. The caller closes it. */
+    /** Like {@link #sql}, for output of any size. The caller closes the stream. */
     InputStream answer(JobMonitor monitor, String statements) throws IOException {
         return psql(maintenance)
                 .output(
@@ -110,15 +113,14 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                                 script(statements).getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Runs a query whose answer is one JSON value. */
     JsonView json(JobMonitor monitor, String query) throws IOException {
         return Json.parse(sql(monitor, query)).view();
     }
 
     /**
-     * Runs a script, and answers the errors that did not stop it.
+     * Runs a script and returns its non-fatal errors.
      *
-     * @param variables of {@code psql}, as {@code ON_ERROR_STOP=0}
+     * @param variables {@code psql} variables, such as {@code ON_ERROR_STOP=0}
      */
     List<String> attempt(JobMonitor monitor, InputStream statements, String... variables)
             throws IOException {
@@ -138,7 +140,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
         } catch (JobFailed e) {
             throw new JobFailed(e.getMessage() + ": " + said.lastLine());
         }
-        // What libpq prints while it connects, as after an upgrade of the C library.
+        // Drop libpq's connection warnings, such as those after a C library upgrade.
         return errors.stream().filter(line -> !line.matches("(WARNING|DETAIL|HINT):.*")).toList();
     }
 
@@ -156,7 +158,10 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                 + ";\n";
     }
 
-    /** All but the three that every server has. Any database can be made a template, so that mark excuses none. */
+    /**
+     * Returns all databases except the three built-in ones. Other templates are included, since any database can be marked as
+     * one.
+     */
     List<String> databases(JobMonitor monitor) throws IOException {
         return sql(
                         monitor,
@@ -165,17 +170,16 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                 .toList();
     }
 
-    /** A name in a statement. */
     static String quoted(String name) {
         return '"' + name.replace("\"", "\"\"") + '"';
     }
 
-    /** A text where a statement takes no expression. */
+    /** Returns a string literal, for places where SQL allows no expression. */
     static String literal(String value) {
         return "E'" + value.replace("\\", "\\\\").replace("'", "''") + "'";
     }
 
-    /** A text in an expression, whatever signs it has. */
+    /** Returns an SQL expression for a string with arbitrary characters. */
     static String text(String value) {
         return "convert_from(decode('%s', 'hex'), 'UTF8')"
                 .formatted(HexFormat.of().formatHex(value.getBytes(StandardCharsets.UTF_8)));

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A data folder that is being restored. All that writes to it runs as the server's user, who may have put links on the way. */
+/** A data folder that is being restored. All writes run as the server's user, who may have planted symlinks in the path. */
 record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monitor) {
     private static final int TIMELINE_DIGITS = 8;
 
@@ -70,7 +70,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         run("install", "--directory", "--mode=700", folder);
     }
 
-    /** The same folder, for steps that a cancel must not stop. */
+    /** Returns this folder with another monitor, for steps that must not be cancelled. */
     PgDataFolder with(JobMonitor other) {
         return new PgDataFolder(server, path, other);
     }
@@ -91,7 +91,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         return path.resolve(Files.exists(path.resolve("pg_wal")) ? "pg_wal" : "pg_xlog");
     }
 
-    /** The segment files by their names without the timeline. Of two timelines, the later one has the WAL that counts. */
+    /** Returns the segment files, keyed by name without the timeline. The latest timeline wins. */
     SortedMap<String, String> segments() throws IOException {
         SortedMap<String, String> segments = new TreeMap<>();
         try (Stream<Path> files = Files.list(wal())) {
@@ -103,7 +103,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         return segments;
     }
 
-    /** All {@link #segments}, one after the other. */
+    /** Returns all {@link #segments} concatenated. */
     InputStream readWal() throws IOException {
         String files =
                 segments().values().stream()

@@ -37,7 +37,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             END $$\
             """;
 
-    /** Nobody can drop a template. */
+    /** Clears the template flag first, because a template cannot be dropped. */
     private static final String DROP =
             """
             DO $$ BEGIN
@@ -86,7 +86,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
                 : List.of();
     }
 
-    /** Refuses, before anything is loaded, what would fail or do harm when the restored database takes this name. */
+    /** Checks, before anything is loaded, that a restored database can safely take this name. */
     void requireRestorable(JobMonitor monitor, boolean createsRoles) throws IOException {
         if (postgres.isStandby(monitor)) {
             throw JobFailed.refusal(
@@ -111,7 +111,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
         }
     }
 
-    /** Creates it empty, and closed to everybody but its owner. */
+    /** Creates an empty database that only its owner can access. */
     void create(JobMonitor monitor, String options) throws IOException {
         try {
             postgres.sql(
@@ -134,7 +134,10 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
                         + PgClientRunner.quoted(target.name()));
     }
 
-    /** Ends its sessions, renames it to {@code old}, and gives its name to {@code fresh}. Both of those names are plain words. */
+    /**
+     * Ends this database's sessions, renames it to {@code old}, and gives its name to {@code staging}. Neither name may need
+     * quoting.
+     */
     void swap(JobMonitor monitor, PgDatabaseAdmin fresh, PgDatabaseAdmin old) throws IOException {
         try {
             postgres.sql(
@@ -153,7 +156,10 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
         postgres.sql(monitor, filled(DROP) + PgClientRunner.quoted(name));
     }
 
-    /** Drops a half-restored database. Its subscriptions prevent that, and name the original's slots, which must stay. */
+    /**
+     * Drops a half-restored database. Its subscriptions would block that; they are detached first so that the original's slots
+     * survive.
+     */
     void discard(JobMonitor monitor) throws IOException {
         for (String subscription : subscriptions(monitor)) {
             postgres.psql(name)

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /** Finds the databases of a base backup that would not open: before a restore by their locales, and after it by opening each. */
 final class PgDatabaseCheck {
-    /** The note of a base backup that lists its databases' locales, as far as a name can hold them. */
+    /** The note that lists a base backup's locales, as many as fit in a file name. */
     private static final String LOCALES = "locales";
 
     private static final int MAX_LOCALES = 5;
@@ -37,7 +37,7 @@ final class PgDatabaseCheck {
         this.command = command;
     }
 
-    /** Notes the locales, and logs what the backup cannot give back. */
+    /** Records the locales, and logs what the backup cannot restore. */
     static void note(PgClientRunner postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         monitor.say(
@@ -65,7 +65,7 @@ final class PgDatabaseCheck {
         List<String> missing = new ArrayList<>();
         for (String locale : base.note(LOCALES).orElse("").split(",", MAX_LOCALES)) {
             try {
-                // For a missing locale, complaints precede the one line of the answer.
+                // If the locale is missing, warnings precede the single line of output.
                 if (locale.matches(LOCALE)
                         && folder.tool("locale")
                                 .with("LC_ALL", locale)
@@ -82,7 +82,7 @@ final class PgDatabaseCheck {
         return missing;
     }
 
-    /** A sentence for each database that allows connections and does not open. */
+    /** Returns a message for each database that allows connections but does not open. */
     List<String> failures() throws IOException {
         List<String> unlisted = new ArrayList<>();
         for (String first : List.of("template1", "template0", "postgres")) {

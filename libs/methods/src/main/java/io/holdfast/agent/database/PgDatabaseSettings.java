@@ -13,18 +13,21 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 
-/** What {@code pg_dump} leaves out of a database that is restored under another name: locale, tablespace, owner, rights and settings. */
+/**
+ * The database properties that {@code pg_dump} cannot restore under another name: locale, tablespace, owner, privileges and
+ * settings.
+ */
 final class PgDatabaseSettings {
-    /** For {@code psql --set db=NAME}, after the load. */
+    /** Run with {@code psql --set db=NAME} after the load. */
     private static final String SCRIPT = "database.sql";
 
-    /** For {@code CREATE DATABASE}. Backups of 0.2 have only the {@link #NOTES}, which agents of 0.2 need. */
+    /** Holds the options of {@code CREATE DATABASE}. Release 0.2 writes and reads only the {@link #LEGACY_NOTE_KEYS}. */
     private static final String DEFINITION = "database.json";
 
     private static final List<String> NOTES = List.of("encoding", "collate", "ctype", "icu");
     private static final int MOST_BYTES = 1 << 20;
 
-    /** Through JSON, because the columns differ by version. */
+    /** Reads the columns through JSON, because they differ by version. */
     private static final String DEFINITION_QUERY =
             """
             SELECT json_strip_nulls(json_build_object(
@@ -48,10 +51,7 @@ final class PgDatabaseSettings {
                 FROM regexp_matches(value, '"((?:[^"]|"")*)"|([^",[:space:]]+)', 'g') m) END\
             """;
 
-    /**
-     * Every role may set things for itself in every database, also in one that it cannot enter. So a backup has no endless
-     * settings of such a role.
-     */
+    /** Caps the size of other roles' settings: any role can store its own in any database, even without access to it. */
     private static final String KEPT_SETTING =
             "(setrole IN (0, datdba) OR octet_length(setconfig::text) <= 65536)";
 
@@ -62,8 +62,8 @@ final class PgDatabaseSettings {
             """;
 
     /**
-     * A database's owner chooses its settings, and {@code psql} will read them: each element of a list is quoted, too.
-     * A role can have one that nobody can set again. That ends no restore: {@code psql} prints why, and goes on.
+     * Generates the script. The database's owner controls the settings, so every list element is quoted. A role's setting may
+     * be impossible to apply again; {@code psql} then prints the error and continues.
      */
     private static final String PROPERTY_STATEMENTS =
             """
@@ -177,7 +177,7 @@ final class PgDatabaseSettings {
                         .orElse("");
     }
 
-    /** The backup's tablespace; where that is unknown or missing, that of the database which is replaced. */
+    /** Returns the backup's tablespace or, if it is unknown or missing, that of the database being replaced. */
     private Optional<String> tablespace(PgClientRunner postgres, String target) throws IOException {
         JobMonitor monitor = stored.monitor();
         List<String> existing =
@@ -193,7 +193,7 @@ final class PgDatabaseSettings {
                         monitor,
                         "SELECT spcname FROM pg_tablespace t, pg_database WHERE t.oid = dattablespace AND datname = "
                                 + PgClientRunner.text(target));
-        // Naming the default one takes a right that few users have.
+        // Naming the default tablespace requires a privilege that few users have.
         return get("tablespace")
                 .filter(existing::contains)
                 .or(() -> replaced.lines().findFirst())

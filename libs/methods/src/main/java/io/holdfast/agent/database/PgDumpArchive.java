@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The archive that {@code pg_dump} writes and {@code pg_restore} loads. It is not compressed, so what has not changed is stored
- * once. No {@code psql} reads it, and so no {@code \!}.
+ * The archive that {@code pg_dump} writes and {@code pg_restore} loads. It is uncompressed so that it deduplicates. {@code
+ * psql} never reads it, so it cannot run shell commands.
  */
 final class PgDumpArchive {
     /** The note with the major version of the server that was dumped. Backups of 0.2 have none. */
@@ -31,12 +31,12 @@ final class PgDumpArchive {
     private static final Pattern NO_TABLESPACE =
             Pattern.compile("could not set \"?default_tablespace\"? to (.*?): ");
 
-    /** Errors that lose nothing: a timeout that an older server lacks, and what a new database has by itself. */
+    /** Errors that lose no data: timeouts unknown to an older server, and objects that a new database already has. */
     private static final Pattern HARMLESS =
             Pattern.compile(
                     "Command was: (SET \\w+_timeout = 0;$|CREATE SCHEMA public;$|COMMENT ON EXTENSION |COMMENT ON SCHEMA public IS 'standard public schema';$)");
 
-    /** Errors that are the server's and not an object's, and so are never skipped. */
+    /** Errors of the server rather than of one object. They are never skipped. */
     private static final Pattern SERVER_FAILURE =
             Pattern.compile(
                     "no connection to the server|server closed the connection|FATAL:|PANIC:|No space left on device|out of memory");
@@ -110,7 +110,6 @@ final class PgDumpArchive {
                                 failures.getFirst().getMessage()));
     }
 
-    /** Warns of what {@code pg_restore} leaves switched off. */
     void report() {
         NameListFormat.warn(
                 stored.monitor(),

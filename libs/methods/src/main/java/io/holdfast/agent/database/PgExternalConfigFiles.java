@@ -13,11 +13,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The files of a PostgreSQL server's configuration that lie outside its data folder, as Debian's do. {@code pg_basebackup}
+ * The files of a PostgreSQL server's configuration that are outside its data folder, as Debian's do. {@code pg_basebackup}
  * leaves them out. The server reads them itself, so it may be on another machine.
  */
 final class PgExternalConfigFiles {
-    /** Begins the name of each file's stream. */
     static final String PREFIX = "config-";
 
     /** Name and content of the three main files, and then of those that {@code config_file} includes. OFFSET keeps the planner from testing other settings as files. */
@@ -32,7 +31,7 @@ final class PgExternalConfigFiles {
 
     private PgExternalConfigFiles() {}
 
-    /** Adds the files. Without them it is still a good dump, so their failure is a warning. */
+    /** A failure is only a warning, because the backup is usable without these files. */
     static void add(PgClientRunner postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         if (!postgres.isSuperuser(monitor)) {
@@ -65,7 +64,6 @@ final class PgExternalConfigFiles {
         }
     }
 
-    /** The names of the files that a backup has. */
     static List<String> names(StoredDump stored) {
         return stored.names().stream()
                 .filter(name -> name.matches(PREFIX + "[\\w.-]+"))

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 
 /** Chooses among the installed versions of a PostgreSQL program. The one on the path is often the newest, whatever the server is. */
 final class PgProgramLocator {
-    /** Folders of versions, as Debian, Red Hat and SUSE name them: the parent, and a glob. */
+    /** Maps a parent folder to the glob of its per-version folders, for Debian, Red Hat and SUSE. */
     private static final Map<String, String> PLACES =
             Map.of(
                     "usr/lib/postgresql",
@@ -24,7 +24,7 @@ final class PgProgramLocator {
 
     private PgProgramLocator() {}
 
-    /** Best first: the configured one, those of the version and of each later one, and the one on the path. */
+    /** Returns the candidates in order of preference: the configured folder, this version, later versions, then the PATH. */
     static List<ExternalProgram> candidates(
             DatabaseConnectionConfig server, String name, PgVersion version, String usualUser)
             throws IOException {

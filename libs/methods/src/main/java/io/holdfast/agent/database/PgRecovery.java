@@ -23,7 +23,7 @@ final class PgRecovery {
     /** The control file does not say how many replication origins a server has, and with too few it does not start. */
     private static final int MAX_ORIGINS = 2_000;
 
-    /** The private server talks to nobody, and starts no work of its own. */
+    /** Keeps the temporary server off the network and disables its background work. */
     private static final List<String> PRIVATE =
             List.of(
                     "config_file=/dev/null",
@@ -88,7 +88,7 @@ final class PgRecovery {
      *
      * @param target the last record to replay; empty for all WAL of a base backup
      * @param preload the library of an extension that the replay needs
-     * @return a sentence for each database that does not open
+     * @return a message for each database that does not open
      */
     List<String> run(
             Optional<PgWalRecord> target,
@@ -106,7 +106,7 @@ final class PgRecovery {
             settings.addAll(List.of("max_worker_processes=0", "max_logical_replication_workers=0"));
         }
         if (version.atLeast(15)) {
-            settings.add("log_startup_progress_interval=0"); // only its first lines are read
+            settings.add("log_startup_progress_interval=0"); // only the log's first lines are read
         }
         preload.ifPresent(library -> settings.add("shared_preload_libraries=" + library));
 
@@ -158,7 +158,7 @@ final class PgRecovery {
                 .toList();
     }
 
-    /** The history of the new timeline says where the replay has ended. */
+    /** The new timeline's history file records where the replay ended. */
     private void requireReached(PgWalRecord target, long timeline) throws IOException {
         long reached =
                 BRANCH.matcher(

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the messages of {@code pg_restore --verbose}, and hands on each error with the object that it belongs to. Up to version
+ * Reads the messages of {@code pg_restore --verbose}, and reports each error with the object that it belongs to. Up to version
  * 11 an error begins with {@code [archiver]}, later with {@code error:}. Its further lines have no prefix.
  */
 final class PgRestoreErrorParser implements ProgramOutput.Listener {
@@ -24,9 +24,9 @@ final class PgRestoreErrorParser implements ProgramOutput.Listener {
             Pattern.compile("(?:" + PREFIX + "warning|WARNING): errors ignored on restore: (\\d+)");
     private static final int MOST_CHARS = 600;
 
-    /** Decides on an error; throwing ends the restore. */
+    /** Handles an error; throwing aborts the restore. */
     interface Handler {
-        /** @param object as {@code INDEX by_name}; empty for an error before the first object */
+        /** @param object for example {@code INDEX by_name}; empty for an error before the first object */
         void failed(String object, String error) throws JobFailed;
     }
 

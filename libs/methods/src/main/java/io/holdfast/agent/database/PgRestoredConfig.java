@@ -10,12 +10,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Gives a restored data folder the files without which no server starts. */
+/** Adds the configuration files that a restored data folder needs to start. */
 final class PgRestoredConfig {
     /** Where the files of {@link PgExternalConfigFiles} go. No server reads them there: they name the original's data folder, port and archive. */
     private static final String ORIGINAL_CONFIG = "original-config";
 
-    /** The port of a copy that has no settings. Clients look for the original on the usual one. */
+    /** The port in a generated configuration. Not the default, where clients expect the original server. */
     private static final int SPARE_PORT = 15432;
 
     /** The setting that names the restore. A later base backup reports it, which shows that the server has the restored data. */
@@ -34,8 +34,8 @@ final class PgRestoredConfig {
     }
 
     /**
-     * @param required the settings that the data needs
-     * @return what the job's outcome says of it
+     * @param requiredSettings the settings that the data needs
+     * @return a suffix for the outcome message
      */
     static String write(PgDataFolder folder, StoredDump base, List<String> required)
             throws IOException {
@@ -75,7 +75,7 @@ final class PgRestoredConfig {
                         .formatted(String.join(", ", names), aside);
     }
 
-    /** Warns if the folder's own configuration would start no server, or that of another folder. */
+    /** Warns if the restored configuration is invalid or points to another data folder. */
     static void check(PgDataFolder folder, ExternalProgram postgres) throws IOException {
         try {
             String used =
@@ -95,7 +95,7 @@ final class PgRestoredConfig {
         }
     }
 
-    /** Answers whether the file was missing. */
+    /** Returns whether the file was written. */
     private static boolean addMissing(PgDataFolder folder, String name, String content)
             throws IOException {
         boolean missing = !Files.exists(folder.path().resolve(name));

@@ -17,7 +17,7 @@ import java.util.List;
  * {@code pg_dump} has none. A restore creates the missing ones, without passwords, and alters none that exists.
  */
 final class PgRoles {
-    /** The names alone: all that a backup of 0.2 has, and that an agent of 0.2 reads. */
+    /** Holds only the role names, for compatibility with release 0.2. */
     private static final String NAMES = "roles.json";
 
     private static final String DETAILS = "role-details.json";
@@ -164,7 +164,6 @@ final class PgRoles {
         return !missing.isEmpty();
     }
 
-    /** Logs which roles are new, and what is left for the administrator to do. */
     void report() {
         warnings.forEach(monitor::warn);
     }

@@ -23,7 +23,7 @@ record PgServerLimits(
     List<String> settings() {
         List<String> settings = new ArrayList<>();
         if (preparedTransactions > 0) {
-            // The three size the table that must hold the locks of prepared transactions.
+            // These settings size the lock table, which must hold the prepared transactions' locks.
             settings.add("max_prepared_transactions=" + preparedTransactions);
             settings.add("max_locks_per_transaction=" + locksPerTransaction);
             settings.add("max_connections=" + connections);

@@ -36,7 +36,7 @@ record PgVersion(int first, int second) implements Comparable<PgVersion> {
                 .orElseThrow(() -> new JobFailed("'" + text + "' is not a version of PostgreSQL"));
     }
 
-    /** Asks one of PostgreSQL's programs. */
+    /** Returns the version that the program reports. */
     static PgVersion of(ExternalProgram program, JobMonitor monitor) throws IOException {
         return parse(program.and("--version").text(monitor, ""));
     }

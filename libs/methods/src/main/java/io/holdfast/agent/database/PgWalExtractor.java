@@ -24,7 +24,7 @@ final class PgWalExtractor implements AutoCloseable {
 
     private static JobFailed broken(String why) {
         return new JobFailed(
-                "The WAL of this backup is not whole: " + why + ". Choose another backup");
+                "The WAL of this backup is incomplete: " + why + ". Choose another backup");
     }
 
     void scan(PgWalScan scan) throws IOException {

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * @param to the position after the last byte
  */
 record PgWalFingerprint(long from, long to, String digest) {
-    /** The note of shipped WAL that has the fingerprint at its end. */
+    /** The note with the fingerprint at the end of the shipped WAL. */
     static final String TAIL = "wal-tail";
 
     private static final Pattern TEXT = Pattern.compile("(\\d{1,18}),(\\d{1,18}),([0-9a-f]{32})");

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The method {@code pgwal://SERVER}, by which the leader has WAL shipped. {@link PgBaseBackupMethod} restores its pieces.
+ * The method {@code pgwal://SERVER}, which the leader uses to order WAL shipping. {@link PgBaseBackupMethod} restores its pieces.
  *
  * @param home the agent's folder
  */
@@ -34,8 +34,8 @@ record PgWalMethod(String version, Path home) implements StreamMethod {
     public Transfer source(Backup backup) {
         if (!backup.order().getLevel().equals(WalSource.LEVEL)) {
             throw RpcErrors.refused(
-                    "Refused input " + backup.input() + ": WAL is no source of a backup",
-                    "Have it shipped: holdfast client set NAME --ship-wal");
+                    "Refused input " + backup.input() + ": WAL cannot be a backup source",
+                    "Enable WAL shipping: holdfast client set NAME --ship-wal");
         }
         return StreamMethod.super.source(backup);
     }

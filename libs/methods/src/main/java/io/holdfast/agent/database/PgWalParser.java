@@ -23,7 +23,7 @@ final class PgWalParser extends OutputStream {
     /** The flag of a page that follows a record which a crash has left incomplete. */
     private static final int ABANDONS_RECORD = 0x8;
 
-    /** Gets all records but those of kind {@code OTHER}. */
+    /** Receives all records except those of kind {@code OTHER}. */
     interface Listener {
         void accept(PgWalRecord record) throws IOException;
     }
@@ -42,14 +42,14 @@ final class PgWalParser extends OutputStream {
     private final CRC32C checksum = new CRC32C();
     private final MessageDigest headerDigest;
 
-    // The first page gives the true values of these three.
+    // The next three fields are initialized from the first page.
     private long position;
     private long segmentBytes = Long.MAX_VALUE;
     private int pageBytes = Integer.MAX_VALUE;
 
     private long paddingEnd;
 
-    /** What is left of a record that began before the first segment. */
+    /** The remaining bytes of a record that began before the first segment. */
     private int leadingBytes;
 
     private int recordBytesRead;
@@ -110,7 +110,7 @@ final class PgWalParser extends OutputStream {
         }
     }
 
-    /** The fingerprint of what was written; in the listener, up to the end of its record. */
+    /** Returns the fingerprint of the bytes written so far; when called from the listener, up to the end of the current record. */
     PgWalFingerprint fingerprint() {
         MessageDigest digest;
         try {

@@ -6,17 +6,17 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * A stretch of one server's WAL, as a dump notes it.
+ * A range of one server's WAL, as recorded in a dump.
  *
  * @param system the server's system identifier
  * @param from the position (LSN) of the first byte, which begins a segment
  * @param to the position after the last byte
  */
 record PgWalRange(String system, long timeline, long segmentBytes, long from, long to) {
-    /** Of shipped WAL: what it has. Of a base backup: the empty range at which its WAL must begin. */
+    /** The note with the range of shipped WAL. In a base backup it is the empty range where the WAL must begin. */
     static final String NOTE = "wal-range";
 
-    /** Answers {@link #parse}'s text for the segment that the server writes now. */
+    /** Yields the server's current segment, in the format of {@link #parse}. */
     private static final String NOW =
             """
             SELECT concat_ws(',', system_identifier, ('x' || left(pg_walfile_name(lsn), 8))::bit(32)::bigint, size, at - at % size, at - at % size)
@@ -24,10 +24,9 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
                  (SELECT lsn, (lsn - '0/0')::bigint AS at FROM pg_current_wal_flush_lsn() lsn) l\
             """;
 
-    /** The pattern of a position as PostgreSQL prints it. */
     static final String LSN = "[0-9A-F]{1,8}/[0-9A-F]{1,8}";
 
-    /** The empty range at the start of the segment that a server writes now. */
+    /** Returns the empty range at the start of the server's current segment. */
     static PgWalRange now(PgClientRunner postgres, JobMonitor monitor) throws IOException {
         return parse(postgres.sql(monitor, NOW)).orElseThrow();
     }
@@ -36,7 +35,7 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
         return dump.note(NOTE).flatMap(PgWalRange::parse);
     }
 
-    /** Empty for anything that no server has: a piece is untrusted. */
+    /** Returns empty for an invalid range; the text comes from an untrusted backup. */
     static Optional<PgWalRange> parse(String text) {
         if (!text.matches("-?\\d{1,20}(,\\d{1,18}){4}")) {
             return Optional.empty();
@@ -62,13 +61,12 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
         return new PgWalRange(system, timeline, segmentBytes, from, end);
     }
 
-    /** The empty range at the start of the segment that has a position. */
+    /** Returns the empty range at the start of the segment that contains the position. */
     PgWalRange beginningAt(long position) {
         return new PgWalRange(
                 system, timeline, segmentBytes, segmentStart(position), segmentStart(position));
     }
 
-    /** The name of the segment file that has a position. */
     String segment(long position) {
         return "%08X".formatted(timeline) + segmentNumber(position, segmentBytes);
     }
@@ -82,12 +80,10 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
         return "%08X.history".formatted(timeline);
     }
 
-    /** A position as PostgreSQL prints it. */
     static String lsn(long position) {
         return "%X/%X".formatted(position >>> 32, position & 0xffffffffL);
     }
 
-    /** Reads what matches {@link #LSN}. */
     static long parseLsn(String lsn) {
         String[] halves = lsn.split("/", -1);
         return Long.parseLong(halves[0], 16) << 32 | Long.parseLong(halves[1], 16);
@@ -97,17 +93,16 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
         return position - position % segmentBytes;
     }
 
-    /** The position after the segment that has one. */
     long segmentEnd(long position) {
         return segmentStart(position) + segmentBytes;
     }
 
-    /** The name of a file or folder of shipped WAL that begins at a position; such names sort by it. */
+    /** Returns the name for a file or folder of shipped WAL that begins at a position. Names sort by position. */
     static String name(long position) {
         return "%016X".formatted(position);
     }
 
-    /** The reverse of {@link #name}; -1 for any other. */
+    /** The reverse of {@link #toFileName}; -1 for an invalid name. */
     static long position(String name) {
         return name.matches("[0-7][0-9A-F]{15}") ? Long.parseLong(name, 16) : -1;
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * no flush position, so that the server never takes it for a synchronous standby.
  */
 final class PgWalReceiver implements AutoCloseable {
-    /** The receiver pauses while the folder has so much that is not stored. */
+    /** The receiver pauses when more than this is received but not yet stored. */
     private static final long MOST_WAITING_BYTES = 1L << 30;
 
     private static final Duration STALLED = Duration.ofMinutes(2);
@@ -43,11 +43,11 @@ final class PgWalReceiver implements AutoCloseable {
     /**
      * A server's state at one moment.
      *
-     * @param flushed the position before which all commits until then are
+     * @param flushed a position after all commits up to that time
      */
     record Moment(Instant time, long flushed) {}
 
-    /** @param wal what is stored; the receiver goes on at its end */
+    /** @param wal the range already stored; receiving resumes at its end */
     PgWalReceiver(PgClientRunner postgres, PgWalRange wal, UUID job, JobMonitor monitor)
             throws IOException {
         this.postgres = postgres;
@@ -59,7 +59,7 @@ final class PgWalReceiver implements AutoCloseable {
                 new ScratchFolder(postgres.server(), postgres.programs("sh").getLast(), monitor);
     }
 
-    /** Runs a statement that answers one line, in a session that stays open. */
+    /** Runs a statement that prints one line, in a persistent session. */
     String ask(String statement) throws IOException {
         if (session == null) {
             session = postgres.psql(postgres.maintenance()).start(monitor);
@@ -74,9 +74,9 @@ final class PgWalReceiver implements AutoCloseable {
     }
 
     /**
-     * Asks the server where it is, and keeps the receiver running.
+     * Queries the server's position and keeps the receiver running.
      *
-     * @param stored the position up to which WAL was taken
+     * @param storedLsn the position up to which WAL was consumed
      */
     Moment poll(long stored) throws IOException {
         if (receiver != null && !receiver.isAlive()) {
@@ -100,7 +100,7 @@ final class PgWalReceiver implements AutoCloseable {
         return new Moment(Instant.ofEpochSecond(Long.parseLong(now[0])), Long.parseLong(now[1]));
     }
 
-    /** Waits until WAL has arrived beyond the position up to which it was taken. */
+    /** Waits until WAL beyond the given position has arrived. */
     void awaitMore(long stored) throws IOException {
         long began = System.nanoTime();
         var _ = poll(stored);
@@ -128,9 +128,9 @@ final class PgWalReceiver implements AutoCloseable {
     }
 
     /**
-     * Ends the receiver after the server has stopped, which can then not say how much has arrived.
+     * Stops the receiver when the server is down and cannot report how much has arrived.
      *
-     * @return the position up to which {@link #open} can read. Zeros at the end of the WAL are left out; a restore puts them back
+     * @return the position up to which {@link #open} can read, excluding trailing zeros, which a restore adds back
      */
     long drain(long stored) throws IOException {
         RunningProgram running = receiver;
@@ -189,7 +189,7 @@ final class PgWalReceiver implements AutoCloseable {
         return ByteStreams.limit(in, to - from);
     }
 
-    /** Removes the complete segments before the one that has a position. */
+    /** Removes the complete segments before the one that contains the position. */
     void removeBefore(long position) throws IOException {
         try (Stream<Path> files = Files.list(folder.path())) {
             for (Path file : files.toList()) {

@@ -16,7 +16,7 @@ final class PgWalRecord {
 
     static final int CHECKSUM_OFFSET = 20;
 
-    /** More than a tablespace's record has, whose path is limited to 1,024 bytes. */
+    /** Enough for a tablespace record, whose path is limited to 1,024 bytes. */
     static final int MAX_KEPT_BYTES = 1_100;
 
     private static final int XLOG_MANAGER = 0;
@@ -102,7 +102,7 @@ final class PgWalRecord {
                 ChronoUnit.MICROS);
     }
 
-    /** The position at which the base backup began that this record ends. */
+    /** For a backup-end record, returns the position at which the base backup began. */
     long backupStart() {
         return data().getLong(0);
     }
@@ -128,7 +128,7 @@ final class PgWalRecord {
         return data().getInt(data().limit() - 8) == 0;
     }
 
-    /** The last eight bytes of a header with which the server skips this record. */
+    /** Returns a replacement for the header's last eight bytes that makes the server skip this record. */
     byte[] asNoOp() {
         byte[] changed = bytes.clone();
         changed[KIND_OFFSET] = XLOG_NOOP;

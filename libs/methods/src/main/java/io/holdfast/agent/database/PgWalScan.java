@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the WAL that follows the start of a base backup, up to a moment, and collects what its replay needs to know. */
+/** Reads the WAL that follows the start of a base backup, up to a target time, and collects what its replay needs to know. */
 final class PgWalScan {
     /** The backup label is the first file of a base backup's archive, and its first line lies within these bytes. */
     static final int LABEL_BYTES = 1024;
@@ -45,7 +45,7 @@ final class PgWalScan {
         return PgWalRange.parseLsn(label.group(1));
     }
 
-    /** Reads the next part of the WAL, and closes it. Reads nothing once the moment or a fault is found. */
+    /** Reads and closes the next part of the WAL. Reads nothing once the target time or a fault is reached. */
     void read(InputStream wal) throws IOException {
         try (wal) {
             if (!passedMoment && fault.isEmpty()) {
@@ -106,7 +106,7 @@ final class PgWalScan {
                 .map(PgWalRecord::time);
     }
 
-    /** What was found instead of valid WAL, before the moment. */
+    /** Describes any invalid WAL found before the target time. */
     Optional<String> fault() {
         return fault;
     }

@@ -20,7 +20,7 @@ import java.util.Optional;
  * earlier pieces have is only referenced. WAL is appended as files {@code wal/JOB/GROUP/POSITION}, so that a checkpoint sends each
  * byte once, and rewrites only small folders.
  *
- * <p>A job first reads the end of what it builds on from the server again, and commits nothing unless the {@link PgWalFingerprint} is
+ * <p>A job first rereads the end of the stored WAL from the server, and commits nothing unless the {@link PgWalFingerprint} is
  * the same. Otherwise it asks for a new base backup.
  */
 final class PgWalShipper {
@@ -30,10 +30,10 @@ final class PgWalShipper {
     private static final Duration LENGTH = Duration.ofHours(1);
     private static final Duration CHECKPOINT_EVERY = Duration.ofSeconds(4);
 
-    /** Without new WAL, a checkpoint only extends the time that can be named. */
+    /** Without new WAL, a checkpoint only extends the recoverable time range. */
     private static final Duration IDLE_CHECKPOINT_EVERY = Duration.ofMinutes(1);
 
-    /** The slot keeps stored WAL this long: after a failover, DR goes on from what it has got. */
+    /** The slot retains stored WAL this long, so that DR can resume from its own position after a failover. */
     private static final Duration KEPT = Duration.ofMinutes(5);
 
     private static final Duration POLL = Duration.ofMillis(50);
@@ -42,7 +42,7 @@ final class PgWalShipper {
     private static final String RESET =
             "The server was restored or reset, so its WAL does not continue what is stored";
 
-    /** @param position from where the server must keep its WAL for a job to go on from this checkpoint */
+    /** @param position the oldest WAL position needed to resume from this checkpoint */
     private record Stored(long nanos, long position) {}
 
     private final DumpWriter dump;
@@ -82,7 +82,7 @@ final class PgWalShipper {
         unreleased.add(new Stored(System.nanoTime(), position));
     }
 
-    /** @param source as {@code pgwal://main} */
+    /** @param source for example {@code pgwal://main} */
     static void ship(DatabaseConnectionConfig server, String source, DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
@@ -133,10 +133,10 @@ final class PgWalShipper {
     private static void requireSameTimeline(PgWalRange base, PgWalRange now, JobMonitor monitor)
             throws JobFailed {
         if (!base.system().equals(now.system())) {
-            // It may be an empty server in place of a lost one, and must not become the newest
-            // backup unasked.
+            // It may be an empty replacement for a lost server, so do not request a base backup
+            // automatically.
             throw new JobFailed(
-                    "This is not the server of the last base backup: it was initialised anew, or upgraded. If it has the right data, back up this client");
+                    "This is not the server of the last base backup: it was reinitialised, or upgraded. If it has the right data, back up this client");
         }
         if (base.timeline() != now.timeline() || base.segmentBytes() != now.segmentBytes()) {
             throw needsBase(
@@ -155,7 +155,7 @@ final class PgWalShipper {
                         .formatted(slot.name()));
     }
 
-    /** Takes over the WAL of an earlier piece, from a position on. */
+    /** Carries over an earlier piece's WAL from the given position on. */
     private static void keep(StoredDump earlier, long from, DumpWriter dump) throws IOException {
         StoredDump jobs = earlier.folder(WAL).orElseThrow();
         List<String> names = jobs.folderNames();
@@ -254,7 +254,7 @@ final class PgWalShipper {
         }
     }
 
-    /** Checks the next WAL of one segment, and stores it unless an earlier job has. */
+    /** Validates the next bytes, within one segment, and stores them unless an earlier job did. */
     private void read(PgWalReceiver receiver, long end) throws IOException {
         try (InputStream bytes = receiver.open(position, end)) {
             bytes.transferTo(parser);
@@ -302,7 +302,7 @@ final class PgWalShipper {
         dump.covers(new WalSource.Coverage(baseEnded, covered.orElseThrow()));
     }
 
-    /** Advances the slot to what was stored a while ago, and sooner if that would take a quarter of its limit. */
+    /** Advances the slot past WAL stored {@link #SLOT_RETENTION} ago, or further to stay within a quarter of the slot's limit. */
     private void release(PgWalReceiver receiver) throws IOException {
         unreleased.add(new Stored(System.nanoTime(), tail.from()));
         long released = Math.min(tail.from(), wal.to() - slot.limitBytes() / 4);

@@ -10,7 +10,7 @@ import java.util.UUID;
  * nothing else protects the database's disk while the agent is down.
  *
  * @param limitBytes the server's {@code max_slot_wal_keep_size}
- * @param exists false also if the server has given it up
+ * @param exists false also if the server has invalidated it
  */
 record PgWalSlot(String name, long limitBytes, boolean exists) {
     private static final String SET_LIMIT =
@@ -44,12 +44,11 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
             if (!exists) {
                 throw new JobFailed(why);
             }
-            monitor.warn(why); // to stop would let the slot grow
+            monitor.warn(why); // failing would let the slot grow
         }
         return new PgWalSlot(name, megabytes < 0 ? Long.MAX_VALUE : megabytes << 20, exists);
     }
 
-    /** Does nothing if it exists. */
     void create(PgClientRunner postgres, JobMonitor monitor) throws IOException {
         if (!exists) {
             postgres.sql(monitor, renew());
@@ -60,7 +59,7 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
         }
     }
 
-    /** Whether the slot guarantees that the server has the segment with a position. */
+    /** Whether the slot retains the segment that contains the position. */
     boolean keeps(PgWalRange wal, long position, PgClientRunner postgres, JobMonitor monitor)
             throws IOException {
         return postgres.sql(
@@ -70,7 +69,7 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
                 .equals("t");
     }
 
-    /** Statements that create the slot if it is missing or lost. They answer one line: 1 if they did, else 0. */
+    /** Returns SQL that creates the slot if it is missing or lost. It prints one line: 1 if it did, else 0. */
     String renew() {
         return locked(
                 """
@@ -80,7 +79,7 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
                         .formatted(name));
     }
 
-    /** Statements that let the server remove its WAL before a position. They answer one line. */
+    /** Returns SQL that releases the WAL before a position. It prints one line. */
     String release(long position) {
         return locked(
                 "SELECT count(pg_replication_slot_advance(slot_name, '%1$s')) FROM pg_replication_slots WHERE slot_name = '%2$s' AND restart_lsn < '%1$s'"

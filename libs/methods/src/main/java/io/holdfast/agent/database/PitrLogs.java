@@ -22,10 +22,10 @@ final class PitrLogs {
     /** The parameter of an output: restore what was committed before this time. */
     static final String UNTIL = "until";
 
-    /** The note that says where a dump stands in the logs, in the method's own words. */
+    /** The note with a dump's log position, in a method-specific format. */
     static final String POSITION = "log-position";
 
-    /** The note that says a second before which the dump had ended, and until which its logs reach. */
+    /** The note with a time, in whole seconds, by which the dump had ended and up to which its logs reach. */
     static final String TAKEN = "taken";
 
     private static final String BEFORE = "before";
@@ -33,17 +33,24 @@ final class PitrLogs {
 
     private PitrLogs() {}
 
-    /** Asks a server's clock, in seconds since 1970. */
+    /** Reads a server's clock, in epoch seconds. */
     interface Clock {
         String seconds() throws IOException;
     }
 
-    /** Adds the logs from a {@link #POSITION} on. @throws IOException when they are not whole */
+    /**
+     * Adds the logs from a recorded position on.
+     *
+     * @throws IOException if they are incomplete
+     */
     interface Since {
         void add(String position, DumpWriter logs) throws IOException;
     }
 
-    /** Ends a dump of a server that keeps logs. Without the logs it is still a good dump, so their failure is a warning. */
+    /**
+     * Completes a dump with the logs since the previous one. Missing logs are only a warning, because the dump is usable
+     * without them.
+     */
     static void add(DumpWriter dump, String position, Clock clock, Since since) throws IOException {
         noteEnd(dump, clock);
         dump.note(POSITION, position);
@@ -68,13 +75,11 @@ final class PitrLogs {
         }
     }
 
-    /** Notes that the dump has ended. */
     static void noteEnd(DumpWriter dump, Clock clock) throws IOException {
-        pause(Duration.ofSeconds(1), dump.monitor()); // people name whole seconds
+        pause(Duration.ofSeconds(1), dump.monitor()); // restore times are whole seconds
         dump.note(TAKEN, Instant.ofEpochSecond(Long.parseLong(clock.seconds())).toString());
     }
 
-    /** Waits a little. */
     static void pause(Duration time, JobMonitor monitor) throws InterruptedIOException {
         try {
             Thread.sleep(time);
@@ -85,7 +90,7 @@ final class PitrLogs {
         monitor.checkCancelled();
     }
 
-    /** The moment that an output names. Refuses what is none. */
+    /** Returns the output's target time, if any. Refuses a malformed one. */
     static Optional<Instant> until(Identifier output) {
         try {
             return output.param(UNTIL).map(Instant::parse);
@@ -96,7 +101,11 @@ final class PitrLogs {
         }
     }
 
-    /** The dump to begin with for a moment, or for none. @throws JobFailed when the backup does not hold that moment */
+    /**
+     * Returns the dump from which a restore to the optional target time starts.
+     *
+     * @throws JobFailed if the backup does not cover that time
+     */
     static StoredDump base(StoredDump stored, Optional<Instant> until) throws IOException {
         Optional<StoredDump> ofShipped = stored.folder(PgWalShipper.BASE);
         if (until.isEmpty()) {
@@ -122,7 +131,7 @@ final class PitrLogs {
         return before;
     }
 
-    /** The logs that follow a {@link #base} which was chosen for a moment. */
+    /** Returns the logs that follow a {@link #baseDump} chosen for a target time. */
     static StoredDump after(StoredDump base) throws IOException {
         return base.folder(LOGS).orElseThrow(() -> new JobFailed("This backup lacks its logs"));
     }

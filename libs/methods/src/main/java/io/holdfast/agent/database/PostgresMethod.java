@@ -86,7 +86,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         PgRoles.add(postgres, database, dump);
     }
 
-    /** Builds the database beside its target, and then gives it the target's name. */
+    /** Loads the dump into a staging database, then renames it to the target. */
     static String load(DatabaseConnectionConfig server, Identifier output, StoredDump stored)
             throws IOException {
         String name = database(output);

@@ -11,18 +11,18 @@ import java.util.HexFormat;
 
 /** The undo log of one database restore. Closing an unfinished restore runs the undo actions in reverse order. */
 final class RestoreUndoLog implements AutoCloseable {
-    /** Why no server gets a stranger's dump. */
+    /** The reason given for refusing an untrusted dump. */
     static final String RUNS_AS_CODE =
             "A malicious dump can take over the server that loads it, with all its databases";
 
-    /** The word in a target that restores a database without the objects that cannot be created. */
+    /** The target flag that skips objects that cannot be created. */
     static final String SKIP_FAILED = "skip-failed";
 
     private final StoredDump dump;
     private final JobMonitor lasting;
     private final Deque<Undo> undos = new ArrayDeque<>();
 
-    /** Work that is done also after the job was cancelled. */
+    /** A step that runs even if the job was cancelled. */
     interface Step {
         void run(JobMonitor lasting) throws IOException;
     }
@@ -35,9 +35,9 @@ final class RestoreUndoLog implements AutoCloseable {
     }
 
     /**
-     * Refuses to replace what the order does not say to replace.
+     * Refuses an existing target unless the job may overwrite it.
      *
-     * @param what as {@code Database orders}
+     * @param subject for example {@code Database orders}
      */
     static void requireFree(StoredDump dump, boolean exists, String what) throws JobFailed {
         if (exists && !dump.overwrite()) {
@@ -47,12 +47,11 @@ final class RestoreUndoLog implements AutoCloseable {
         }
     }
 
-    /** What a restore says at its end, or its dry run. */
     static String told(StoredDump dump, boolean exists, String what) {
         return what + (dump.dryRun() ? " would be " : " is ") + (exists ? "replaced" : "restored");
     }
 
-    /** A note of the dump that becomes part of a command, and so must be a plain word. */
+    /** Returns a note of the dump, checked to be safe for use in a command. */
     static String word(StoredDump dump, String key) throws JobFailed {
         return dump.note(key)
                 .filter(value -> value.matches("[\\w.@=;-]{1,100}"))
@@ -63,41 +62,44 @@ final class RestoreUndoLog implements AutoCloseable {
                                         + ": it is not a dump of this method"));
     }
 
-    /** A password for a user that lives as long as one restore. */
     static String password() {
         byte[] random = new byte[24];
         new SecureRandom().nextBytes(random);
-        return "Aa1-" + HexFormat.of().formatHex(random); // as rules for passwords want it
+        return "Aa1-" + HexFormat.of().formatHex(random); // the prefix satisfies password policies
     }
 
-    /** A name that only this job uses; MySQL allows a user 32 letters. */
+    /** Returns a name unique to this job, within MySQL's limit of 32 characters for user names. */
     String name(String role) {
         return "holdfast_" + role + "_" + dump.job().toString().substring(24);
     }
 
-    /** One that logs and waits as {@code monitor} does, and that no cancel reaches. */
+    /** Returns a monitor with the same log and idle timeout that is never cancelled. */
     static JobMonitor lasting(JobMonitor monitor) {
         JobMonitor lasting = new JobMonitor((_, who, what) -> monitor.say(who, what));
         lasting.allowSilence(monitor.silence());
         return lasting;
     }
 
-    /** A monitor that no cancel reaches: for what must not stop half-way. */
+    /** Returns the monitor for steps that must not stop halfway. */
     JobMonitor lasting() {
         return lasting;
     }
 
-    /** @param left what stays behind when the step fails */
+    /**
+     * Registers a step to run unless the restore commits.
+     *
+     * @param leftover describes what remains if the step fails
+     */
     void unlessDone(String left, Step step) {
         undos.push(new Undo(left, step, false));
     }
 
-    /** As {@link #unlessDone}, however the restore ends. */
+    /** Like {@link #onFailure}, but the step always runs. */
     void atEnd(String left, Step step) {
         undos.push(new Undo(left, step, true));
     }
 
-    /** The target is whole, and stays. */
+    /** Marks the restore as successful, which discards the {@link #onFailure} steps. */
     void done() {
         undos.removeIf(undo -> !undo.always());
     }

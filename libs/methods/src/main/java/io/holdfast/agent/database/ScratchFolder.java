@@ -8,9 +8,8 @@ import io.holdfast.agent.stream.RunningProgram;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A temporary folder for large data. A shell removes it when its input ends, so it also goes when the agent dies. */
+/** A temporary folder for large data. A shell removes it when its input ends, which also happens when the agent dies. */
 final class ScratchFolder implements AutoCloseable {
-    /** The setting that names the parent folder. */
     static final String SETTING = "scratch";
 
     private static final String SCRIPT =
@@ -40,7 +39,7 @@ final class ScratchFolder implements AutoCloseable {
         return path;
     }
 
-    /** @throws JobFailed when its disk is down to its reserve */
+    /** @throws JobFailed if the disk's free space has fallen to its reserve */
     void requireSpace() throws IOException {
         if (RestoreSpaceBudget.watch(path).isFull(0)) {
             throw new JobFailed(

@@ -95,12 +95,12 @@ final class ScratchSandbox implements AutoCloseable {
                                 "setsid"));
     }
 
-    /** Settings by which every program runs in here. */
+    /** Returns settings that run every program inside the sandbox. */
     DatabaseConnectionConfig server() {
         return server;
     }
 
-    /** The folder that they may write to. It has the same path inside and outside. */
+    /** Returns the writable folder, which has the same path inside and outside. */
     Path work() {
         return work;
     }

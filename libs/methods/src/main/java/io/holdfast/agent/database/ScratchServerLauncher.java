@@ -90,7 +90,7 @@ final class ScratchServerLauncher {
                         sandbox.server(),
                         target(sandbox.work().resolve("data").toString(), false),
                         dump);
-        restore.checkMachine(); // what this machine lacks is no fault of the backup
+        restore.checkMachine(); // a missing prerequisite is not the backup's fault
         return _ -> restore.run();
     }
 
@@ -170,7 +170,7 @@ final class ScratchServerLauncher {
                 return;
             } catch (JobFailed notYet) {
                 if (!server.isAlive()) {
-                    server.finish(); // throws the server's last words
+                    server.finish(); // throws with the server's last output
                 }
                 if (poll == START_POLLS || !server.isAlive()) {
                     throw notYet;

@@ -12,21 +12,21 @@ import java.util.List;
  * it needs a separate confirmation (ADR 39).
  */
 final class SharedServerGuard {
-    /** The word in a target that takes it. */
+    /** The target flag that gives this confirmation. */
     static final String SHARED = "shared";
 
     private SharedServerGuard() {}
 
-    /** Asks a server for all its databases but its own. */
+    /** Lists a server's databases, except its system databases. */
     interface Listing {
         List<String> now(JobMonitor monitor) throws IOException;
     }
 
     /**
-     * Refuses a stranger's dump where the server has any database but the target and the sources of the dump's own client.
-     * To be called again once the new database is made: of two restores that begin at once, one then sees the other.
+     * Refuses another client's dump if the server has databases other than the target and that client's sources. Call it again
+     * after creating the new database, so that one of two concurrent restores sees the other.
      *
-     * @param made what this restore has made so far
+     * @param created the databases that this restore has created
      */
     static void requireNone(StoredDump dump, Identifier output, Listing databases, String... made)
             throws IOException {

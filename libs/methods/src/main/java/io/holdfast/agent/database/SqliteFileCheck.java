@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class SqliteFileCheck {
     private static final String JOURNAL = "-journal";
 
-    /** A journal that names a super-journal ends with that name, its length, a sum and this: pager.c of SQLite. */
+    /** A journal that names a super-journal ends with that name, its length, a checksum and this value (SQLite's pager.c). */
     private static final long MAGIC = 0xd9d505f920a163d7L;
 
     private static final int TRAILER_BYTES = 16;
@@ -31,8 +31,8 @@ final class SqliteFileCheck {
     private SqliteFileCheck() {}
 
     /**
-     * @param database absolute, in a folder that exists
-     * @throws JobFailed when it, or one of its logs, leads elsewhere
+     * @param database an absolute path in an existing folder
+     * @throws JobFailed if the database or one of its logs refers to another file
      */
     static void requireOwn(Path database) throws IOException {
         Path folder = database.resolveSibling("");
@@ -54,7 +54,7 @@ final class SqliteFileCheck {
                             file
                                     + " is a symlink, or not a regular file. Name the real database, or move that away");
                 }
-                // A journal that is its own database changes while it is played.
+                // A journal that is hard-linked to its database would change during playback.
                 if (!suffix.isEmpty()
                         && (int) Files.getAttribute(file, "unix:nlink", NOFOLLOW_LINKS) > 1) {
                     throw new JobFailed(
@@ -67,12 +67,12 @@ final class SqliteFileCheck {
                                     + " is forged: SQLite would delete the file that it names. Move it away");
                 }
             } catch (NoSuchFileException e) {
-                // Logs come and go.
+                // These files need not exist.
             }
         }
     }
 
-    /** Whether its super-journal has a name that SQLite gives to none. */
+    /** Whether the journal refers to a super-journal by a name that SQLite would not generate. */
     private static boolean namesAnotherFile(Path journal) throws IOException {
         ByteBuffer tail = ByteBuffer.allocate(TAIL_BYTES);
         try (FileChannel in = FileChannel.open(journal, NOFOLLOW_LINKS)) {

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * statement of a backup is ever run.
  *
  * <p>With a rollback journal, the transaction keeps the file as it is. With a write-ahead log, a checkpoint may copy frames into
- * the file, but none newer than the transaction; so the log is copied first, and has them all. The log can start anew only
+ * the file, but none newer than the transaction; so the log is copied first, and has them all. The log can restart only
  * when the transaction needs none of it, and then the file cannot change: a log whose header has changed is left out.
  *
  * @param home the agent's folder
@@ -41,8 +41,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     private static final String PATIENCE = ".timeout 60000\n";
 
     /**
-     * Comes first, and prints one line. SQLite reads its tables of statistics with the schema, and a forged one can have a column
-     * that is computed, by SQLite's own functions, into any number of bytes.
+     * Must run first; prints one line. SQLite loads its statistics tables with the schema, and a forged one can have a
+     * generated column that allocates unbounded memory.
      */
     private static final String WARY =
             "PRAGMA trusted_schema = OFF; PRAGMA hard_heap_limit = " + (256 << 20) + ";\n";
@@ -97,7 +97,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         return Path.of(identifier.location());
     }
 
-    /** A database file, and the user as whom everything touches it. */
+    /** A database file and the user as whom all programs access it. */
     private record Place(DatabaseConnectionConfig server, Path file, String user) {
         ExternalProgram tool(String name, String... arguments) {
             return server.program(name, user).and(arguments);
@@ -107,7 +107,10 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             return tool("sqlite3", "-batch", "-bail", "-init", "/dev/null");
         }
 
-        /** With {@code -safe} where the version has it. What keeps a schema from running anything is {@code WARY}, which needs 3.31. */
+        /**
+         * Adds {@code -safe} if supported. The actual protection against a malicious schema is {@code HARDENING_SQL}, which
+         * needs 3.31.
+         */
         ExternalProgram safeSqlite(JobMonitor monitor) throws IOException {
             Matcher version = VERSION.matcher(tool("sqlite3", "-version").text(monitor, ""));
             int minor =
@@ -121,7 +124,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    /** Who owns a part of the way can lead it anywhere, so the first such user's rights are used, and not root's. */
+    /** Uses the first non-root owner along the path instead of root, because that user could redirect the path anywhere. */
     private Place place(Path named) throws IOException {
         SqliteFileCheck.requireOwn(named);
         return new Place(
@@ -244,7 +247,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             Place place, Path folder, RestoreUndoLog restore, JobMonitor monitor)
             throws IOException {
         try {
-            // SQLite's own copy is one transaction, and programs that have the file open go on.
+            // SQLite's .restore is one transaction, so programs that have the file open keep
+            // working.
             place.sqlite()
                     .and(place.file().toString())
                     .in(folder)
@@ -270,7 +274,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         place.tool("chown", "--reference=" + file, fresh).text(lasting, "");
         place.tool("chmod", "--reference=" + file, fresh).text(lasting, "");
         place.tool("sync", fresh).text(lasting, "");
-        // The old file's logs would be played into the new one.
+        // The old file's logs would be replayed into the new one.
         List<String> logs =
                 Stream.of(WAL, "-shm", "-journal")
                         .filter(log -> Files.exists(Path.of(file + log)))

@@ -28,7 +28,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     private static final String FORMAT = "format";
     private static final String DISK = "disk";
 
-    /** The note of a qcow2 file that was read as its bytes. */
+    /** The note that marks a qcow2 file backed up as raw bytes. */
     private static final String CONTAINS = "contains";
 
     @Override

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds who uses a device or image file.
+ * Finds the guests and programs that use a device or image file.
  *
  * @param path exists, and has no symbolic links
  * @param home the agent's folder
@@ -41,7 +41,8 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
         try {
             guest = guest();
         } catch (JobFailed e) {
-            // Guests go on while libvirt is down. On a file, their locks show them.
+            // Guests keep running while libvirt is down. Locks reveal them on files, but not on
+            // devices.
             if (BlockFile.isDevice(path)) {
                 throw new JobFailed(
                         "Nothing was restored. Start libvirt, or correct the agent's libvirt.conf. "

@@ -55,8 +55,8 @@ final class GuestBackup {
     }
 
     /**
-     * @param skipped disks and devices that the source leaves out
-     * @param tracks whether the backup may leave a checkpoint
+     * @param skipped disks and devices that the source excludes
+     * @param trackChanges whether the backup may leave a checkpoint
      */
     void run(Set<String> skipped, boolean tracks) throws IOException {
         String xml = host.virsh("dumpxml", uuid, "--inactive", "--security-info");
@@ -198,7 +198,7 @@ final class GuestBackup {
         tracked.forEach(dump::note);
     }
 
-    /** @param whyInFull for the log, if the snapshot has no bitmap of this disk */
+    /** @param fullReadReason logged if the snapshot has no bitmap for this disk */
     private void read(
             GuestSnapshot snapshot, String disk, Optional<StoredDump> before, String whyInFull)
             throws IOException {
@@ -233,7 +233,7 @@ final class GuestBackup {
         return images;
     }
 
-    /** For each disk, what tells its image from others: all images of a guest have bitmaps of the same name. */
+    /** Returns an identity for each disk's image. Bitmap names cannot serve, because all images of a guest share them. */
     private static Map<String, String> identities(Map<String, QemuImage> images)
             throws IOException {
         Map<String, String> identities = new HashMap<>();

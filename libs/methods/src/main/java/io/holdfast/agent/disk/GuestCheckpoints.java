@@ -13,9 +13,9 @@ import java.util.UUID;
 
 /**
  * Removes Holdfast's checkpoints of one guest, and their dirty bitmaps: each slows writes and blocks snapshots. libvirt forgets
- * checkpoints when a guest is migrated or defined anew, while the bitmaps stay in the images.
+ * checkpoints when a guest is migrated or redefined, while the bitmaps stay in the images.
  *
- * @param images those that can keep a bitmap, by disk
+ * @param images the images that can keep a bitmap, by disk
  */
 record GuestCheckpoints(
         LibvirtHost host, String uuid, Map<String, QemuImage> images, JobMonitor monitor) {
@@ -38,9 +38,10 @@ record GuestCheckpoints(
     }
 
     /**
-     * Removes all others from a running guest.
+     * Removes all checkpoints except the wanted one from a running guest.
      *
-     * @param noted the checkpoints that the previous backup left. QEMU writes a bitmap to its image only when the guest stops
+     * @param previous the checkpoints that the previous backup left; needed because QEMU writes a bitmap to its image only when
+     *     the guest stops
      * @return the wanted checkpoint, if libvirt has it
      */
     Optional<String> keepOnly(Optional<String> wanted, List<String> noted) throws IOException {
@@ -90,7 +91,10 @@ record GuestCheckpoints(
         }
     }
 
-    /** Removes all from a guest that is shut off. Devices are left alone, since no lock may keep the guest from starting on them. */
+    /**
+     * Removes all checkpoints of a shut-off guest. Block devices are skipped, since a lock may not stop the guest from starting
+     * on them.
+     */
     void removeAllOffline() throws IOException {
         if (host.savedGuests().contains(uuid)) {
             return;

@@ -40,7 +40,7 @@ final class GuestDefinition {
      * A disk or other medium.
      *
      * @param name its target, such as {@code vda}
-     * @param path of its file or device; empty for a pool's volume or a network disk
+     * @param path its file or device; empty for a pool's volume or a network disk
      */
     record Disk(
             String name,
@@ -55,7 +55,7 @@ final class GuestDefinition {
             DocumentBuilderFactory factory = DocumentBuilderFactory.newDefaultInstance();
             factory.setFeature("http://apache.org/xml/features/disallow-doctype-decl", true);
             DocumentBuilder parser = factory.newDocumentBuilder();
-            parser.setErrorHandler(new DefaultHandler()); // instead of printing
+            parser.setErrorHandler(new DefaultHandler()); // keeps the parser from printing errors
             this.domain = parser.parse(new InputSource(new StringReader(xml))).getDocumentElement();
         } catch (ParserConfigurationException | SAXException e) {
             throw new JobFailed("The guest's definition cannot be read: " + e.getMessage());
@@ -120,7 +120,7 @@ final class GuestDefinition {
                 .toList();
     }
 
-    /** Makes it a copy that can run beside the original: it gets a new UUID, and new MAC addresses from libvirt. */
+    /** Turns the guest into a copy that can run beside the original, with a new UUID and new MAC addresses. */
     void rename(String name) {
         set("name", name);
         remove("hwuuid");
@@ -139,16 +139,17 @@ final class GuestDefinition {
         set("os/nvram", file.toString());
     }
 
-    /** Drops a path of its own from an emulated TPM, lest a copy write the original's state. */
+    /** Removes an emulated TPM's custom state path, so that a copy cannot overwrite the original's state. */
     void detachTpm() {
         remove("devices/tpm/backend[@type='emulator']/source");
     }
 
     /**
-     * Points its disks to restored qcow2 files. Other writable disks are removed, lest a copy write the original's.
+     * Points the disks to restored qcow2 files. Other writable disks are removed, so that a copy cannot write to the
+     * original's.
      *
      * @param present the read-only media that this host has
-     * @param warn is told of each disk that the guest loses
+     * @param warn receives a warning for each disk that the guest loses
      */
     void setDisks(Map<String, Path> images, List<String> present, Consumer<String> warn) {
         List<String> unused = new ArrayList<>(images.keySet());

@@ -18,16 +18,15 @@ import java.util.Optional;
 
 /** Restores a guest into new files, and defines it last. All checks come before the first write, and a dry run makes them too. */
 record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folder) {
-    /** The word in a target that gives the guest the host's emulator and machine type. */
+    /** The target flag that gives the guest the host's emulator and machine type. */
     static final String ADAPT = "adapt";
 
-    /** The word in a target that writes the definition to a file instead. */
+    /** The target flag that writes the definition to a file instead of defining the guest. */
     static final String NO_DEFINE = "no-define";
 
     private static final int MAX_DEFINITION_BYTES = 4 << 20;
     private static final int MAX_STATE_BYTES = 64 << 20;
 
-    /** The names of the disks in a backup. */
     static List<String> disks(StoredDump stored) {
         return stored.names().stream()
                 .filter(stream -> stream.endsWith(ImageRestorer.SUFFIX))
@@ -136,7 +135,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         return present;
     }
 
-    /** Detaches the guest from the original's state files. @return where those in the backup are to be written */
+    /** Detaches the guest from the original's state files. @return the destination of each state file in the backup */
     private Map<GuestStateFile, Path> planState(GuestDefinition guest) {
         guest.detachTpm();
         Map<GuestStateFile, Path> files = new EnumMap<>(GuestStateFile.class);

@@ -66,7 +66,7 @@ final class GuestSnapshot implements AutoCloseable {
             } else {
                 monitor.say(
                         "libvirt",
-                        "the guest is paused or has no guest agent, so the backup is as after a power failure");
+                        "the guest is paused or has no guest agent, so the backup is only crash-consistent");
             }
             try {
                 begin(checkpoint, tracked, since, wanted);
@@ -94,7 +94,7 @@ final class GuestSnapshot implements AutoCloseable {
             monitor.say("libvirt", "the guest agent has frozen the file systems");
         } catch (JobFailed e) {
             monitor.warn(
-                    "The guest's file systems were not frozen, so the backup is as after a power failure: "
+                    "The guest's file systems were not frozen, so the backup is only crash-consistent: "
                             + e.getMessage());
         }
     }
@@ -152,7 +152,7 @@ final class GuestSnapshot implements AutoCloseable {
                                     .formatted(escaped(since), BITMAP + name)
                             : "backupmode='full'";
             Path scratch = scratch(disk);
-            Files.deleteIfExists(host.local(scratch)); // of a host that has crashed
+            Files.deleteIfExists(host.local(scratch)); // left by a host crash
             xml.append(
                     "<disk name='%s' type='file' %s><scratch file='%s'/></disk>"
                             .formatted(name, mode, escaped(scratch)));
@@ -160,7 +160,7 @@ final class GuestSnapshot implements AutoCloseable {
         return xml.append("</disks></domainbackup>").toString();
     }
 
-    /** By default beside an image file, where there is room for a guest's data. */
+    /** Defaults to the image's folder, which should have space for guest data. */
     private Path scratch(GuestDefinition.Disk disk) {
         Path image = Path.of(disk.path());
         return host.scratch()
@@ -195,7 +195,7 @@ final class GuestSnapshot implements AutoCloseable {
             Files.deleteIfExists(host.local(socket));
         } catch (JobFailed e) {
             monitor.warn(
-                    "The guest's backup job goes on, and its scratch files grow: %s. Run: virsh domjobabort %s"
+                    "The guest's backup job is still running, and its scratch files grow: %s. Run: virsh domjobabort %s"
                             .formatted(e.getMessage(), uuid));
         }
     }

@@ -56,7 +56,6 @@ enum GuestStateFile {
                 .filter(_ -> guest.has("devices/tpm/backend[@type='emulator' and not(source)]"));
     }
 
-    /** The warning about a backup without this file. */
     String missing() {
         return "This backup lacks the guest's %s: after a restore, %s"
                 .formatted(label, consequence);

@@ -12,13 +12,14 @@ import java.util.function.Consumer;
 
 /** Compares a guest's definition with what a host has. */
 record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
-    /** Why libvirt would not define the guest; empty if it would. {@code warn} is told if it would, but could not start it */
+    /** Returns why libvirt would refuse to define the guest, if it would. Warns if the guest can be defined but may not start. */
     Optional<String> refusal(Consumer<String> warn) throws IOException {
         try {
             host.withInput(guest.xml(), "domxml-to-native", "qemu-argv", "/dev/stdin");
             return Optional.empty();
         } catch (JobFailed e) {
-            // That command also fails for what only a start needs, and 'define' has no dry run.
+            // That command also fails on problems that only affect starting, and 'define' has no
+            // dry run.
             Optional<String> refusal = refusalOfCopy();
             if (refusal.isEmpty()) {
                 warn.accept("The guest may not start on this host: " + e.getMessage());
@@ -76,7 +77,7 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
         return host.attempt(words.toArray(String[]::new)).isPresent();
     }
 
-    /** What the host lacks to start the guest. */
+    /** Returns what the guest needs to start and this host lacks. */
     List<String> lacks() throws IOException {
         List<String> lacks = new ArrayList<>();
         if (!supports(

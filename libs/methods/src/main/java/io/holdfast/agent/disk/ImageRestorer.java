@@ -18,7 +18,6 @@ import java.util.List;
 
 /** Writes one disk of a backup to a device or an image file. */
 record ImageRestorer(StoredDump stored, String stream) {
-    /** The end of the name of every disk's stream. */
     static final String SUFFIX = ".raw";
 
     /** Refuses a folder that cannot take these disks as new files. */
@@ -30,7 +29,7 @@ record ImageRestorer(StoredDump stored, String stream) {
                             + folder
                             + "; nothing was restored. Name another folder");
         }
-        Files.deleteIfExists(partial(stored, folder)); // of this job, before a restart
+        Files.deleteIfExists(partial(stored, folder)); // left by this job before a restart
         long needed =
                 streams.stream()
                         .flatMap(stream -> ImageSize.of(stored, stream).stream())
@@ -65,7 +64,7 @@ record ImageRestorer(StoredDump stored, String stream) {
         }
     }
 
-    /** The file appears only when it is whole. One that it replaces passes on its owner and mode. */
+    /** Writes the image atomically. A replaced file's owner and mode are preserved. */
     void toFile(QemuImage image) throws IOException {
         Path path = image.path();
         Path partial = partial(stored, path.resolveSibling(""));

@@ -25,7 +25,7 @@ final class LibvirtHost {
     private final Path file;
     private final Map<String, String> settings;
 
-    /** No cancel reaches it, since a guest must be thawed; and a failure is told by who meets it. */
+    /** Never cancelled, because a frozen guest must be thawed. Logs nothing; callers report failures. */
     private final JobMonitor quiet = new JobMonitor((_, _, _) -> {});
 
     LibvirtHost(Path home) throws IOException {
@@ -40,7 +40,7 @@ final class LibvirtHost {
                 || Files.isWritable(Path.of("/run/libvirt/qemu"));
     }
 
-    /** Where the agent finds a file that libvirt names. */
+    /** Translates a path as libvirt sees it into the agent's path. */
     Path local(Path path) {
         return path.startsWith(STATE)
                 ? Path.of(settings.getOrDefault("state", STATE.toString()))
@@ -48,12 +48,11 @@ final class LibvirtHost {
                 : path;
     }
 
-    /** Runs a command, and answers what it prints. */
+    /** Runs a command and returns its output. */
     String virsh(String... words) throws IOException {
         return withInput("", words);
     }
 
-    /** As {@link #virsh}, for a command that names {@code /dev/stdin}. */
     String withInput(String input, String... words) throws IOException {
         return ExternalProgram.of("virsh", "--quiet")
                 .and("--connect=" + settings.getOrDefault("uri", "qemu:///system"))
@@ -62,7 +61,6 @@ final class LibvirtHost {
                 .strip();
     }
 
-    /** As {@link #virsh}; empty when the command fails. */
     Optional<String> attempt(String... words) throws IOException {
         try {
             return Optional.of(virsh(words));

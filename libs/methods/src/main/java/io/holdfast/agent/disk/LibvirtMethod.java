@@ -25,7 +25,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     private static final String FOLDER = "folder";
     private static final String CHECKPOINTS = "checkpoints";
 
-    /** Guests that this process backs up: a second job would take the first one's for a leftover. */
+    /** Guests being backed up. A second job would abort the first one's libvirt job as a leftover. */
     private static final Set<String> BUSY = ConcurrentHashMap.newKeySet();
 
     @Override
@@ -80,7 +80,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                                                     + ". See: virsh list --all"));
             if (!BUSY.add(uuid)) {
                 throw new JobFailed(
-                        "Another job is backing up guest " + name + ". Wait for its end");
+                        "Another job is backing up guest " + name + ". Wait until it finishes");
             }
             try {
                 new GuestBackup(host, uuid, dump).run(skipped, checkpoints.equals("yes"));
@@ -106,7 +106,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
         };
     }
 
-    /** For a rehearsal or a restore test: what this host lacks to start the guest of a backup. */
+    /** Returns what this host lacks to start a backed-up guest. Used by rehearsals and restore tests. */
     public static List<String> lacks(Path home, StoredDump stored) throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         host.virsh("version");

@@ -67,7 +67,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
     }
 
     /**
-     * @param name of the disk, for errors
+     * @param name the disk's name in error messages
      * @param bitmap the exported dirty bitmap; without it, or if the server lacks it, every block may have changed
      */
     static NbdClient connect(Path socket, String export, String name, Optional<String> bitmap)
@@ -168,7 +168,6 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
 
     private record Chunk(int type, ByteBuffer body) {}
 
-    /** Reads a whole reply. */
     private List<Chunk> reply() throws IOException {
         List<Chunk> chunks = new ArrayList<>();
         try {
@@ -265,7 +264,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         try (channel) {
             request(DISCONNECT, 0, 0);
         } catch (IOException e) {
-            // The server is gone, and the request that met this has told it.
+            // The server is gone; any request that this affected has already failed.
         }
     }
 
@@ -282,7 +281,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
             this.test = test;
         }
 
-        /** Whether a byte of the range matches; true where the server does not tell. */
+        /** Whether any byte of the range matches; true if the server lacks this context. */
         boolean any(long offset, int length) throws IOException {
             Integer id = contexts.get(context);
             if (id == null) {
@@ -315,7 +314,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
                 }
             }
             if (end == from) {
-                throw failed("its server does not tell " + context);
+                throw failed("its server does not report " + context);
             }
         }
     }

@@ -74,7 +74,7 @@ record QemuImage(Path path, String format) {
                 .list().stream().map(image -> Path.of(image.string("filename"))).toList();
     }
 
-    /** A cancel does not reach this, since it changes a guest's image. */
+    /** Cannot be cancelled, because it modifies a guest's image. */
     void removeBitmap(String name) throws IOException {
         ExternalProgram.of("qemu-img", "bitmap", "--remove", "-f", format, path.toString(), name)
                 .text(new JobMonitor((_, _, _) -> {}), "");
@@ -115,7 +115,7 @@ record QemuImage(Path path, String format) {
             try (NbdClient disk = connect(server, socket, monitor)) {
                 use.on(disk);
             }
-            server.finish(); // it ends with its only client
+            server.finish(); // qemu-nbd exits when its only client disconnects
         } finally {
             Files.deleteIfExists(socket);
             Files.delete(folder);
@@ -131,7 +131,7 @@ record QemuImage(Path path, String format) {
             } catch (SocketException notYet) {
                 LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
             } catch (IOException e) {
-                server.finish(); // its own words say why it has not opened the image
+                server.finish(); // throws with qemu-nbd's own error
                 throw e;
             }
         }

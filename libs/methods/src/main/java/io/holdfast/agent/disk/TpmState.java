@@ -14,13 +14,13 @@ import java.nio.file.attribute.PosixFilePermissions;
  * @param target where libvirt looks for it, by the guest's UUID. libvirt gives it to swtpm's user when the guest starts
  */
 record TpmState(Path restored, Path target) {
-    /** What the user must do in place of {@link #install}. */
+    /** Returns the instruction for doing {@link #install} by hand. */
     String instruction() {
         return "Before you start the guest, move its TPM state %s to %s"
                 .formatted(restored, target);
     }
 
-    /** Moves it to its target. A former state is kept, since the former disks may need it. */
+    /** Moves the state file to its target. A former state is kept, since the former disks may need it. */
     void install(StoredDump stored) throws IOException {
         createFolder(target.resolveSibling(""));
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {

@@ -22,10 +22,9 @@ final class AttributeWriter {
     }
 
     /**
-     * Sets owner, attributes, mode and time of what is open, in the order that keeps them and opens
-     * nothing for a moment.
+     * Sets owner, xattrs, mode and time, in an order that preserves each and never widens access temporarily.
      *
-     * @param existed whether it may have an access control list that the backup does not have
+     * @param existed whether the file may have an ACL that the backup lacks
      */
     void set(int fd, byte[] path, ManifestEntry entry, boolean existed) throws Posix.Failure {
         FileAttributes attributes = entry.attributes();
@@ -39,7 +38,7 @@ final class AttributeWriter {
             dropAcls(fd, path, attributes);
         }
         boolean strips = unprivileged && entry.type() == ManifestEntry.Type.FILE;
-        // From the end: those of users first, which need a permission that the lists may take away.
+        // Reverse order sets user.* first: these need a permission that the ACLs may remove.
         attributes
                 .xattrs()
                 .reversed()
@@ -84,7 +83,7 @@ final class AttributeWriter {
         }
     }
 
-    /** Takes the lists away that the backup does not have. */
+    /** Removes the ACLs that the backup does not have. */
     private static void dropAcls(int fd, byte[] path, FileAttributes attributes)
             throws Posix.Failure {
         if (!attributes.xattrs().containsKey(FileScanner.DEFAULT_ACL)) {
@@ -92,8 +91,8 @@ final class AttributeWriter {
         }
         if (!attributes.xattrs().containsKey(FileScanner.ACCESS_ACL)) {
             try {
-                // A list of the mode alone is none, and the mode is set in the same moment: without
-                // the list, the group would for a moment have all that any of its members had.
+                // A minimal ACL removes the ACL and sets the mode atomically. A plain removal would
+                // briefly give the group the permissions of the ACL mask.
                 Posix.fsetxattr(fd, FileScanner.ACCESS_ACL, minimalAcl(attributes.mode()), path);
             } catch (Posix.Failure e) {
                 if (e.errno() != Posix.EOPNOTSUPP) {

@@ -33,9 +33,8 @@ import org.slf4j.LoggerFactory;
  * Backs up one folder or file as a data piece. A {@link BackupTreeReader} reads and a {@link PieceWriter} writes; the job joins the two,
  * and keeps the {@link FileCache} from one backup to the next.
  *
- * <p>When the storage answers a commit with ids that it lacks (it lost chunks that the cache, or an
- * earlier answer, said it had), the tree is walked again with the cache's entries for those ids left
- * out; in the last of {@value #MAX_PASSES} passes without any cache.
+ * <p>If the commit reports chunks that the storage has lost, the tree is walked again, ignoring the cache entries
+ * that refer to them. The last of {@value #MAX_PASSES} passes uses no cache.
  */
 public final class BackupJob {
     private static final Logger log = LoggerFactory.getLogger(BackupJob.class);
@@ -58,12 +57,12 @@ public final class BackupJob {
      * @param record the catalog's fields; the size and {@code optional} are completed by the job
      * @param source absolute path, as bytes
      * @param incremental whether unchanged files may be taken from the cache
-     * @param sources paths below {@code source}, to which the backup keeps; empty for all of it
+     * @param sources paths below {@code source}, to which the backup is limited; empty for all of it
      * @param rules what is left out
-     * @param mounted folders on which a disk was mounted at the last backup, as {@link Result#mounted} told them
+     * @param mounted folders on which a disk was mounted at the last backup, from its {@link Result#mounted}
      * @param cacheFolder where file caches and the scratch files of long lists are kept; it must exist
      * @param workers threads that read; each holds about 20 MB
-     * @param beside what else the piece holds
+     * @param beside additional content of the piece
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     public record Spec(
@@ -79,7 +78,6 @@ public final class BackupJob {
             Path cacheFolder,
             int workers,
             PieceWriter.Beside beside) {
-        /** Copies the lists. */
         public Spec {
             sources = List.copyOf(sources);
             mounted = List.copyOf(mounted);
@@ -87,14 +85,14 @@ public final class BackupJob {
     }
 
     /**
-     * What was made. Bytes and files are those that the piece represents, changed or not.
+     * The result of a backup. Byte and file counts include unchanged files.
      *
-     * @param sourceFiles of several sources: how many files each has, in the order of {@link Spec#sources}; -1 of
-     *     one that is not there, or neither file nor folder, -2 of an empty folder
-     * @param leftOut files and folders that could not be read, or kept
-     * @param mounted folders on which a disk is mounted, as absolute paths for people
-     * @param unmounted those of {@link Spec#mounted} that are folders like any other now
-     * @param halfRestored folders with what a restore leaves that is not done, likewise
+     * @param sourceFiles the file count of each of {@link Spec#sources}; -1 if it is missing or neither file nor folder, -2 for
+     *     an empty folder
+     * @param leftOut the number of files and folders that could not be read or stored
+     * @param mounted the mount points, as printable absolute paths
+     * @param unmounted the folders in {@link Spec#mounted} that are no longer mount points
+     * @param halfRestored folders with leftovers of an unfinished restore
      */
     public record Result(
             ChunkId pieceHeader,
@@ -111,11 +109,11 @@ public final class BackupJob {
             UUID incarnation) {}
 
     /**
-     * What the readers of one walk of the tree share.
+     * The state shared by the readers of one tree walk.
      *
-     * @param source the real path of what is backed up
+     * @param source the source's real path
      * @param store the incarnation of the store that receives the backup
-     * @param lacking chunks that the storage has lost, whatever the cache says
+     * @param lostChunks chunks that the storage has lost, even if the cache lists them
      */
     record Pass(
             Spec spec,
@@ -134,18 +132,16 @@ public final class BackupJob {
         /** A file was listed and is about to be read. */
         void beforeRead(Path path) throws IOException;
 
-        /** A file was read, and is about to be looked at again. */
+        /** Called after a file is read, before it is checked for changes. */
         default void afterRead(Path path) throws IOException {}
 
-        /** The piece is about to be committed. */
         default void beforeCommit() throws IOException {}
 
-        /** What looks at the source. */
         default FileScanner scanner(FileScanner.Rules rules) {
             return new FileScanner(rules);
         }
 
-        /** The heap is measured whenever folders hold so many bytes more, or less. */
+        /** The heap is measured whenever the folders' memory use has changed by this much. */
         default long measureStep() {
             return Runtime.getRuntime().maxMemory() / 64;
         }
@@ -170,13 +166,12 @@ public final class BackupJob {
             return LargeFolderSlicer.FOLDER_NAMES;
         }
 
-        /** How long a backup runs between two part pieces. */
         default Duration partEvery() {
             return Duration.ofMinutes(10);
         }
     }
 
-    /** A job that has not begun. @throws IllegalArgumentException when an exclude pattern is wrong */
+    /** @throws IllegalArgumentException if an exclude pattern is invalid */
     public BackupJob(
             Spec spec,
             ClientKeys keys,
@@ -203,18 +198,17 @@ public final class BackupJob {
     }
 
     /**
-     * Makes the backup, in the calling thread and {@code workers - 1} more.
+     * Runs the backup on the calling thread and {@code workers - 1} others.
      *
-     * @throws JobFailed when the source is not there or cannot be read
-     * @throws CancellationException when the monitor was cancelled
-     * @throws IOException when the storage failed; nothing was committed, or, when the answer to the
-     *     commit was lost, perhaps it was
+     * @throws JobFailed if the source is missing or unreadable
+     * @throws CancellationException if the job was cancelled
+     * @throws IOException if the storage failed; the piece is committed only if just the commit's response was lost
      */
     public Result run() throws IOException {
         return run(source(spec, monitor), SnapshotView.NONE);
     }
 
-    /** The same, of what {@link #source} has found, as it was at that moment. */
+    /** Like {@link #run()}, for a resolved source that is read through a snapshot view. */
     Result run(Path source, SnapshotView moment) throws IOException {
         monitor.session(storage);
         FileCache.Key cacheKey =
@@ -277,7 +271,7 @@ public final class BackupJob {
         }
     }
 
-    /** One file for a source, key domain and chunking; a new store or epoch replaces it. */
+    /** Names one cache file per source and dedup domain. */
     private static String cacheName(FileCache.Key key) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -293,7 +287,7 @@ public final class BackupJob {
         }
     }
 
-    /** The real path of what is backed up. */
+    /** Returns the source's real path. */
     static Path source(Spec spec, JobMonitor monitor) throws IOException {
         Path named = PathBytes.path(spec.source());
         try {

@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  * and files from a {@link ReadWorkQueue}. The worker that finishes the last entry of a folder writes the folder's manifest
  * node, and goes on with the parent. A reader is used once.
  *
- * <p>What happens to a file that
+ * <p>How a file is handled if it:
  *
  * <table>
- * <caption>Files that do not hold still</caption>
+ * <caption>Special cases</caption>
  * <tr><td>vanishes after it was listed</td><td>warning, not in the piece</td></tr>
  * <tr><td>cannot be read</td><td>warning, not in the piece</td></tr>
  * <tr><td>changes while it is read</td><td>read once more; changes again: warning, kept as read</td></tr>
@@ -53,17 +53,17 @@ import org.jspecify.annotations.Nullable;
  * </table>
  *
  * <p>A file is not read when the {@link FileCache} knows it with the same size, times and
- * inode. A file whose inode changed less than two seconds before it was looked at is never put into
+ * inode. A file whose inode changed less than two seconds before it was examined is never put into
  * the cache: a second change within the granularity of its time stamps would not show.
  *
  * <p>Longer than 700 lines because a worker's steps, from listing a folder to writing its node, share all of the reader's state.
  */
 final class BackupTreeReader implements PieceWriter.Source {
-    /** What an entry of a folder takes in memory until the folder is complete, without its name. */
+    /** Heap use per entry until its folder is complete, excluding the name. */
     private static final int ENTRY_BYTES = 500 + ExternalSorter.OBJECT_BYTES;
 
     private static final String NO_MEMORY =
-            "this agent has no memory for more in one folder. Give it more: -Xmx in HOLDFAST_JAVA_OPTS";
+            "the folder is too large for this agent's memory. Raise -Xmx in HOLDFAST_JAVA_OPTS";
 
     private static final String NO_DATA =
             "is neither a folder nor a file: the data of a device, pipe or socket is not backed up. For a disk, mount it and name that folder as the source";
@@ -95,16 +95,15 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final SourceFileCounts counts;
     private final Set<String> halfRestored = new ConcurrentSkipListSet<>();
 
-    /** Whether a disk is mounted on the source itself. */
     private boolean sourceIsMounted;
 
     private final LongAdder unchangedCount = new LongAdder();
     private final LongAdder excludedCount = new LongAdder();
 
-    /** Of the folders that were cut into slices, and are not written yet. */
+    /** The sorted listings of sliced folders that are not yet written. */
     private final Map<FolderInProgress, ScratchFile> sortedNames = new ConcurrentHashMap<>();
 
-    /** The source, or the folder that holds the one file that is the source; open while it runs. */
+    /** The source folder, or the parent of a single-file source. Open during the walk. */
     private int sourceFolder = -1;
 
     BackupTreeReader(
@@ -182,7 +181,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                                     .device()
                             != folder.device();
         } catch (IOException e) {
-            // Nobody may look there; what is in the folder can be read all the same.
+            // The parent may be inaccessible while the folder itself is readable.
             return false;
         }
     }
@@ -218,7 +217,6 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
     }
 
-    /** What the backup tells of the tree, once its piece is committed to the store with this incarnation. */
     BackupJob.Result result(PieceWriter.Committed piece, UUID incarnation) {
         return new BackupJob.Result(
                 piece.header(),
@@ -243,7 +241,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         if (stat.type() != ManifestEntry.Type.FILE) {
             throw new JobFailed("Source " + source + " " + NO_DATA);
         }
-        // A single file: a folder that is not written, of which only its entry is kept.
+        // A single file gets a placeholder folder, which is never written.
         FolderInProgress holder = new FolderInProgress(null, TreePath.TOP, stat, -1);
         byte[] name = RestoreFolderManager.last(path);
         Optional<FileReadResult> content = worker.reader.read(holder, name, TOP, null);
@@ -255,7 +253,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         queue.end();
     }
 
-    /** Gives a folder an entry. False when that is more than a plain one, and left out for lack of memory. */
+    /** Adds an entry to a folder. Returns false if an unusually large entry is skipped for lack of memory. */
     private boolean add(FolderInProgress folder, ManifestEntry entry) {
         long more = FolderHeapBudget.beyondPlain(entry);
         if (more > 0) {
@@ -276,7 +274,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         counts.file(folder, name);
     }
 
-    /** One of the threads that read the tree, with what it needs for itself. */
+    /** A reader thread and its private state. */
     private final class Worker implements ReadWorkQueue.Worker {
         private final FolderHandles open = new FolderHandles(sourceFolder, view);
         private final PieceWriter writer;
@@ -350,7 +348,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             return true;
         }
 
-        /** Tells what is remarkable about a listed folder, and answers which of its names are backed up. */
+        /** Logs anything unusual about a listed folder, and returns a filter for the names to back up. */
         private Predicate<byte[]> wanted(FolderInProgress folder, byte[] path, FolderListing found)
                 throws IOException {
             if (found.isEmpty() && sources.names(path)) {
@@ -385,7 +383,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                     : _ -> true;
         }
 
-        /** The names of a folder, or none when they are many: it then waits for its slices. */
+        /** Returns a small folder's names. A large folder is queued as slices instead, and the result is empty. */
         private List<byte[]> fewOrSliced(FolderInProgress folder, Iterator<byte[]> sorted)
                 throws JobFailed {
             List<byte[]> first = Lists.newArrayList(Iterators.limit(sorted, hook.folderNames()));
@@ -511,7 +509,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             try {
                 return scanner.stat(open(path), name).type() == ManifestEntry.Type.DIRECTORY;
             } catch (IOException e) {
-                return false; // it is backed up, and what is wrong with it told then
+                return false; // not excluded, so the error is reported when it is read
             }
         }
 
@@ -582,7 +580,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             bundle.add(file);
         }
 
-        /** Takes one file, or a bundle: from the cache if none of its files has changed, come or gone. */
+        /** Takes a file or bundle from the cache if no file was changed, added or removed; otherwise queues it for reading. */
         private void keepOrRead(List<FileToRead> files) {
             List<FileCache.Known> unchanged = new ArrayList<>(files.size());
             for (FileToRead file : files) {
@@ -659,7 +657,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                     if (content != null) {
                         known(other, content);
                     } else {
-                        queue.offer(List.of(other)); // perhaps only this name of it vanished
+                        queue.offer(List.of(other)); // perhaps only this hard link vanished
                     }
                 }
             }
@@ -690,10 +688,10 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         /**
-         * Adds a file's entry; extended attributes are read now.
+         * Adds a file's entry, reading its extended attributes.
          *
-         * @param name in the folder
-         * @param entry name in the piece
+         * @param name the name in the folder
+         * @param entry the name in the piece
          */
         void file(
                 FolderInProgress folder,
@@ -721,7 +719,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
         }
 
-        /** All that is kept of a file besides its content; extended attributes are read now, unless it is bare. */
+        /** Returns a file's metadata. Reads extended attributes unless the file is known to have none. */
         private FileAttributes attributes(
                 FolderInProgress folder,
                 byte[] name,
@@ -741,7 +739,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             return scanner.attributes(at, name, stat, flags, xattrs);
         }
 
-        /** One entry of the folder is known; when it was the last, so is the folder. */
+        /** Marks one entry as done, and writes each folder that this completes. */
         private void completed(FolderInProgress folder) throws IOException {
             FolderInProgress at = folder;
             while (at != null && at.pending.decrementAndGet() == 0) {
@@ -782,7 +780,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 flags = Posix.flags(fd, path);
                 bare = Posix.flistxattr(fd, path).isEmpty();
             } catch (IOException e) {
-                // It may not be read, or it vanished, which was told.
+                // Unreadable or vanished, which was already reported.
             }
             FileAttributes attributes =
                     above == null || view.isJoint(path)

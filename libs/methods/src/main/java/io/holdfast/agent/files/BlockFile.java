@@ -17,29 +17,28 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
     private final long size;
     private final boolean isDevice;
 
-    /** Nothing but holes lies between the last offset that was asked for and this one. */
+    /** The range from the last queried offset up to this one is a hole. */
     private long nextData = -1;
 
     private BlockFile(Path path, int flags) throws IOException {
         this.name = PathBytes.of(path);
         this.isDevice = isDevice(path);
         try (FileChannel channel = FileChannel.open(path)) {
-            this.size = channel.size(); // also of a device, unlike stat(2)
+            this.size = channel.size(); // works for devices too, unlike stat(2)
         }
         this.fd = Posix.openat(Posix.AT_FDCWD, name, isDevice ? flags : flags & ~Posix.O_EXCL, 0);
     }
 
-    /** Opens one for reading. */
     public static BlockFile read(Path path) throws IOException {
         return new BlockFile(path, Posix.O_RDONLY);
     }
 
-    /** Opens a device, which nobody can mount meanwhile, or a new sparse image that has its size already. */
+    /** Opens a device exclusively, so that it cannot be mounted, or a new sparse image that already has its size. */
     public static BlockFile write(Path path) throws IOException {
         return new BlockFile(path, Posix.O_WRONLY | Posix.O_EXCL);
     }
 
-    /** @throws JobFailed when it is neither a block device nor a file */
+    /** @throws JobFailed if the path is neither a block device nor a file */
     public static boolean isDevice(Path path) throws IOException {
         ManifestEntry.Type type =
                 Posix.stat(Posix.AT_FDCWD, PathBytes.of(path.toRealPath())).type();

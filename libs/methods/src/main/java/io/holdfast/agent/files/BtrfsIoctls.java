@@ -40,7 +40,7 @@ final class BtrfsIoctls {
         return memory.allocate(ARGUMENT_BYTES, 8);
     }
 
-    /** Whether this thread may remove a read-only snapshot. Asks with a call that needs the same right, and only reads. */
+    /** Whether this thread may remove a read-only snapshot. Probes with a harmless ioctl that needs the same capability. */
     static boolean mayRemove(int folder) {
         try (Arena memory = Arena.ofConfined()) {
             Posix.ioctl(folder, INO_LOOKUP, argument(memory), HERE);
@@ -50,7 +50,6 @@ final class BtrfsIoctls {
         }
     }
 
-    /** Whether nobody can change the subvolume of which this is the top folder. */
     static boolean isReadOnly(int subvolume) throws Posix.Failure {
         try (Arena memory = Arena.ofConfined()) {
             MemorySegment flags = memory.allocate(JAVA_LONG);
@@ -71,7 +70,6 @@ final class BtrfsIoctls {
         }
     }
 
-    /** Removes the subvolume that has this name in a folder. */
     static void remove(int folder, byte[] name) throws Posix.Failure {
         try (Arena memory = Arena.ofConfined()) {
             // struct btrfs_ioctl_vol_args: i64 fd, name
@@ -81,7 +79,7 @@ final class BtrfsIoctls {
         }
     }
 
-    /** The paths, below a folder, of the subvolumes that are nested directly in its own; about {@code most} at most. */
+    /** Returns the paths of the directly nested subvolumes below a folder, stopping at about {@code limit}. */
     static List<byte[]> nested(int folder, int most) throws Posix.Failure {
         List<byte[]> paths = new ArrayList<>();
         try (Arena memory = Arena.ofConfined()) {
@@ -100,7 +98,7 @@ final class BtrfsIoctls {
                     try {
                         Posix.ioctl(folder, INO_LOOKUP_USER, lookup, HERE);
                     } catch (Posix.Failure e) {
-                        continue; // it is beside the folder, or gone
+                        continue; // outside the folder, or deleted
                     }
                     ByteArrayOutputStream path = new ByteArrayOutputStream();
                     copyText(lookup, 272, path);
@@ -112,7 +110,7 @@ final class BtrfsIoctls {
         return paths;
     }
 
-    /** Fills the page, and answers whether another one follows. */
+    /** Fills the page and returns whether another follows. */
     private static boolean nextPage(int folder, MemorySegment page) throws Posix.Failure {
         try {
             Posix.ioctl(folder, GET_SUBVOL_ROOTREF, page, HERE);

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Before the agent creates one, it writes the mount point into a file, so that it can remove the snapshot after it was killed.
  *
  * <p>The mount point may belong to a user, who can rename the folder, or put something else in its place. So the agent creates and
- * removes snapshots only in an open folder that it has found to be its own and closed to all others, and removes only those with
+ * removes snapshots only in an open folder that it has verified to be private to itself, and removes only those with
  * the job's id.
  */
 final class BtrfsSnapshotManager {
@@ -37,12 +37,12 @@ final class BtrfsSnapshotManager {
     private final Path notes;
     private final Set<String> running = new HashSet<>();
 
-    /** @param notes a folder of the agent; it is made when it is needed */
+    /** @param journalFolder where each job's mount points are recorded; created on demand */
     BtrfsSnapshotManager(Path notes) {
         this.notes = notes;
     }
 
-    /** Whether this is the folder of snapshots, which no backup takes. A user cannot make one to hide files. */
+    /** Whether this is the snapshot folder, which backups skip. The owner check keeps users from hiding files this way. */
     static boolean isTheirFolder(byte[] name, FileScanner.Stat stat) {
         return Arrays.equals(name, FOLDER_NAME) && isClosed(stat);
     }
@@ -55,9 +55,9 @@ final class BtrfsSnapshotManager {
     /**
      * Takes a read-only snapshot, which stays until {@link #remove}.
      *
-     * @param subvolume its open top folder
+     * @param subvolumeFd the subvolume's root folder
      * @param mount the mount point of its file system
-     * @return the open top folder of the snapshot, which the caller closes
+     * @return a descriptor of the snapshot's root folder, which the caller closes
      */
     synchronized int take(UUID job, int subvolume, Path mount) throws IOException {
         if (!BtrfsIoctls.mayRemove(subvolume)) {
@@ -87,7 +87,7 @@ final class BtrfsSnapshotManager {
                             + " is read-only for this agent. Mount it for writing, or name it in"
                             + " ReadWritePaths of the agent's systemd unit";
             case Posix.EPERM, Posix.EACCES ->
-                    "this agent may not make one in "
+                    "this agent may not create a snapshot in "
                             + mount.resolve(FOLDER)
                             + ". It needs the capabilities CAP_FOWNER and CAP_DAC_OVERRIDE";
             case BtrfsIoctls.ETXTBSY ->
@@ -118,7 +118,7 @@ final class BtrfsSnapshotManager {
         }
     }
 
-    /** Opens a folder that no user can enter; -1 when something else has that name, or nothing. */
+    /** Opens a folder that no user can enter; returns -1 if the name is missing or is anything else. */
     private static int openClosed(int in, byte[] name) throws Posix.Failure {
         try {
             if (!isClosed(Posix.stat(in, name))) {
@@ -164,14 +164,18 @@ final class BtrfsSnapshotManager {
         return mounts;
     }
 
-    /** Removes the snapshots of a job, if it has any. @throws IOException when some stay, until {@link #removeLeftovers} */
+    /**
+     * Removes a job's snapshots, if any.
+     *
+     * @throws IOException if some remain; {@link #removeLeftovers} retries them
+     */
     synchronized void remove(UUID job) throws IOException {
         if (running.remove(job.toString())) {
             remove(job.toString());
         }
     }
 
-    /** Removes the snapshots of all jobs that run no more. What stays is named in the agent's log. */
+    /** Removes the snapshots of all jobs that are no longer running. Failures are logged. */
     synchronized void removeLeftovers() throws IOException {
         if (!Files.isDirectory(notes)) {
             return;
@@ -184,7 +188,7 @@ final class BtrfsSnapshotManager {
             try {
                 if (job.matches("[0-9a-f-]{36}") && !running.contains(job)) {
                     remove(job);
-                    log.info("the snapshots that job {} had left are removed", job);
+                    log.info("removed the leftover snapshots of job {}", job);
                 }
             } catch (IOException e) {
                 log.warn("job {}: {}", job, e.getMessage());
@@ -220,7 +224,10 @@ final class BtrfsSnapshotManager {
         Files.deleteIfExists(note);
     }
 
-    /** Looks into every closed folder there: who renames the folder of snapshots cannot move it to another parent. */
+    /**
+     * Falls back to searching every private folder at the mount point: a user can rename the snapshot folder, but not move it
+     * elsewhere.
+     */
     private static void removeAt(Path mount, String job) throws Posix.Failure {
         byte[] path = PathBytes.of(mount);
         int top = Posix.openat(Posix.AT_FDCWD, path, OPEN_FOLDER, 0);
@@ -230,14 +237,14 @@ final class BtrfsSnapshotManager {
                     removeIn(top, name, job);
                 }
             }
-            // Else a crash could bring them back, when their note is gone.
+            // Otherwise a crash could bring the snapshots back after their journal file is deleted.
             Posix.syncfs(top, path);
         } finally {
             Posix.close(top);
         }
     }
 
-    /** Answers how many were there. */
+    /** Returns the number of snapshots removed. */
     private static int removeIn(int top, byte[] folderName, String job) throws Posix.Failure {
         int folder = openClosed(top, folderName);
         if (folder < 0) {

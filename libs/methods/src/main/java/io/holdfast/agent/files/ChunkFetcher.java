@@ -16,11 +16,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches chunks for one writer of a restore and hands them on in order. Those of a large file are decoded in parallel. Not thread-safe. */
+/** Fetches chunks for one writer of a restore and delivers them in order. A large file's chunks are decoded in parallel. Not thread-safe. */
 final class ChunkFetcher implements AutoCloseable {
     /** A fetched chunk, which may not be decoded yet. */
     interface Chunk {
-        /** Its plain bytes, the same array each time. */
+        /** Returns the decoded bytes; the same array on every call. */
         byte[] plain() throws StoreException.Corrupt;
     }
 
@@ -52,7 +52,7 @@ final class ChunkFetcher implements AutoCloseable {
         this.shared = shared.free;
     }
 
-    /** When the read fails, {@code sink} has had every chunk that came before the failure. */
+    /** If the read fails, {@code sink} still receives every chunk before the failure. */
     void fetch(List<Reference> chunks, boolean inParallel, Sink sink) throws IOException {
         Iterator<Reference> each = chunks.iterator();
         try {
@@ -73,7 +73,7 @@ final class ChunkFetcher implements AutoCloseable {
         }
     }
 
-    /** Null when other writers have all of them; nothing of this one is being decoded then. */
+    /** Returns null if other writers hold all shared decoders; this fetcher then has no chunk in flight. */
     private @Nullable FrameDecoder awaitDecoder(Sink sink) throws IOException {
         FrameDecoder helper = shared.poll();
         while (helper == null && !decoding.isEmpty()) {

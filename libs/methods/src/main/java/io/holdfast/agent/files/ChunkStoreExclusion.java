@@ -25,9 +25,9 @@ final class ChunkStoreExclusion {
     }
 
     /**
-     * Which names are to be backed up of a folder that has a {@link #isMarker}; logs why when a store is left out.
+     * Returns a filter for the names to back up in a folder with a store marker, and logs if a store is skipped.
      *
-     * @param isSource whether the folder was named as a source, or leads to one
+     * @param isSource whether the folder is a source or an ancestor of one
      */
     static Predicate<byte[]> withoutStore(
             BackupJob.Pass pass, FolderHandles folders, byte[] path, boolean isSource) {

@@ -29,7 +29,7 @@ final class ContentComparer implements AutoCloseable {
         this.encoder = new FrameEncoder(header.domain(), true);
     }
 
-    /** Whether a name in an open folder, which has the entry's type and size, also has its content. */
+    /** Whether the file has the entry's content. Its type and size must already match. */
     boolean isSame(ManifestEntry entry, int folder, byte[] name) {
         try {
             return switch (entry.type()) {

@@ -14,9 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the chunks that a changed file had, by fingerprint. Of a long list it holds evenly spaced samples, and the chunks that follow
- * the last one found. Where data has moved far, the chunks before the next sample are missed: they are sealed again, and the storage
- * answers that it has them. Takes at most 6 MB. Not thread-safe.
+ * Looks up a changed file's previous chunks by fingerprint. For a long list it holds only evenly spaced samples and a window
+ * after the last match. Data that has moved far is missed until the next sample; it is then encrypted again and deduplicated by
+ * the storage. Uses at most 6 MB. Not thread-safe.
  */
 final class EarlierChunks implements PieceWriter.Earlier {
     private static final int SAMPLES = 1 << 14;
@@ -47,7 +47,7 @@ final class EarlierChunks implements PieceWriter.Earlier {
         }
     }
 
-    /** @param lacking chunks that the storage has lost; they are not found */
+    /** @param lostChunks chunks that the storage has lost, which are never returned */
     static PieceWriter.Earlier of(FileCache.@Nullable Known before, Set<ChunkId> lacking) {
         return before == null
                 ? PieceWriter.Earlier.NONE

@@ -4,7 +4,7 @@ import io.holdfast.agent.piece.JobThreadJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the target's file system write to disk while a large restore goes on. Linux would keep gigabytes in memory for half a minute,
+ * Flushes the target's file system in the background during a large restore. Linux would keep gigabytes in memory for half a minute,
  * and the final sync would wait for all of them with idle processors. Thread-safe.
  */
 final class EarlyWriteback implements AutoCloseable {
@@ -23,7 +23,7 @@ final class EarlyWriteback implements AutoCloseable {
         }
     }
 
-    /** By a descriptor of its own: the kernel reports a failed write once to each, and the final sync must hear of it. */
+    /** Uses a separate descriptor: the kernel reports a write error once per descriptor, and the final sync must see it. */
     private static void sync(int target) {
         try {
             int own = Posix.openat(target, HERE, Posix.O_DIRECTORY, 0);

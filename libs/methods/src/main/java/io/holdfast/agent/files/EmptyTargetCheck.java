@@ -9,17 +9,16 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 
 /**
- * Checks what a target may hold when the order does not say what to overwrite. A whole tree needs an empty folder. Chosen
- * paths, and a piece of one file, need only the names that they make at the top of the target.
+ * Checks the target of a restore that has no overwrite mode. A whole tree needs an empty folder. For selected paths or a single
+ * file, only their top-level names must be unused.
  */
 final class EmptyTargetCheck {
     private EmptyTargetCheck() {}
 
     /**
-     * Looks, before anything is written.
+     * Runs before anything is written.
      *
-     * @param target its descriptor
-     * @throws JobFailed when something is in the way
+     * @throws JobFailed if the target has conflicting files
      */
     static void check(int target, RestoreJob.Spec spec, PieceReader piece, RestoreRoot start)
             throws IOException {
@@ -71,7 +70,7 @@ final class EmptyTargetCheck {
     private static void requireFree(byte[] name, int target, RestoreJob.Spec spec)
             throws IOException {
         if (!PathBytes.isSafeName(name)) {
-            return; // it is refused when its turn comes
+            return; // the restore rejects it later
         }
         try {
             Posix.stat(target, name);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sorts more byte strings than memory holds: sorted runs go to a {@link ScratchFile}, and are merged. Not thread-safe. */
 final class ExternalSorter implements AutoCloseable {
-    /** What a string in a list takes in memory beside its bytes. */
+    /** The heap overhead of each string in a list. */
     static final int OBJECT_BYTES = 28;
 
     /** The memory of a run, and of the buffers that merge the runs. */
@@ -30,7 +30,7 @@ final class ExternalSorter implements AutoCloseable {
         this.memoryBytes = memoryBytes;
     }
 
-    /** @param string of at most 65,535 bytes */
+    /** @param string at most 65,535 bytes */
     void add(byte[] string) {
         run.add(string);
         runBytes += OBJECT_BYTES + string.length;
@@ -46,7 +46,7 @@ final class ExternalSorter implements AutoCloseable {
         runBytes = 0;
     }
 
-    /** All that were added, sorted as unsigned bytes, and each once: a folder lists twice what is made anew meanwhile. */
+    /** Returns the strings in unsigned order, without duplicates: a listing can repeat a file that is recreated meanwhile. */
     Iterator<byte[]> sorted() {
         if (runs.isEmpty()) {
             run.sort(Arrays::compareUnsigned);

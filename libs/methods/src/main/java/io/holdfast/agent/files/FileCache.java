@@ -60,10 +60,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Reading is thread-safe; a {@link Writer} too.
  */
 public final class FileCache implements Closeable {
-    /** Longer paths are not kept: their files are read each time. */
+    /** Folders with longer paths are not cached, so their files are read in every backup. */
     static final int MOST_PATH_BYTES = 16 << 10;
 
-    /** Under this name a folder has its own manifest nodes. */
+    /** The name of the entry that lists a folder's own manifest nodes. */
     static final Name NODES = new Name(new byte[0]);
 
     private static final long MAGIC = 0x48464341_43484537L; // HFCACHE7
@@ -71,22 +71,22 @@ public final class FileCache implements Closeable {
     private static final long WITH_DIGESTS = MAGIC - 2;
     private static final long WITHOUT_BUNDLES = MAGIC - 4;
 
-    /** Linux keeps this flag of files for others to use; a program that does not know it here drops it. */
+    /** Linux reserves this inode flag for user space; older readers ignore it. */
     private static final int BARE = 1 << 31;
 
     private static final int ENTRIES_PER_BLOCK = 4096;
     private static final int USUAL_BLOCK_BYTES = 2 << 20;
     private static final int MAX_BLOCK_BYTES = 64 << 20;
 
-    /** Of the offset and checksum of a list. */
+    /** The size of a chunk list's offset and checksum. */
     private static final int LIST_BYTES = 12;
 
-    /** Of a file without its name, holes and chunks. */
+    /** The size of a file entry without its name, holes and chunks. */
     private static final int FILE_BYTES = 58;
 
     private static final int END_BYTES = ChunkId.BYTES + 16;
 
-    /** So much is read without asking first whether the file is long enough. */
+    /** Reads up to this size skip the file length and heap checks. */
     private static final int SMALL_READ_BYTES = 1 << 16;
 
     private static final int MAX_KEY_BYTES = 1 << 16;
@@ -103,13 +103,13 @@ public final class FileCache implements Closeable {
         this.piece = piece;
     }
 
-    /** Id of the PIECE frame below which everything is that stands here. */
+    /** Returns the id of the PIECE frame that references all chunks in this cache. */
     public ChunkId piece() {
         return piece;
     }
 
     /**
-     * What must be equal for chunks to be found again.
+     * The settings that must match for a cache to be reused.
      *
      * @param domain dedup domain
      * @param keyEpoch which secret of the client made the fingerprints
@@ -132,7 +132,7 @@ public final class FileCache implements Closeable {
      * One file as it was when it was read. Times in nanoseconds since 1970.
      *
      * @param digest as in its manifest entry
-     * @param bare whether it is known to have no extended attributes; to give it one changes its ctime
+     * @param bare whether it is known to have no extended attributes; adding one changes its ctime
      */
     @SuppressWarnings("ArrayRecordComponent")
     public record Known(
@@ -147,7 +147,6 @@ public final class FileCache implements Closeable {
             List<Hole> holes,
             List<KnownChunk> content,
             SmallFileBundler.Place place) {
-        /** Copies the lists that are in memory. */
         public Known {
             holes = List.copyOf(holes);
             content = ChunkList.copyOf(content);
@@ -169,7 +168,7 @@ public final class FileCache implements Closeable {
                     SmallFileBundler.Place.NONE);
         }
 
-        /** True when a file with these attributes has not been written since. Its device number is not compared: a remount may change it. */
+        /** Whether a file with these attributes is unchanged. The device number is ignored, because a remount may change it. */
         public boolean same(long size, long mtimeNanos, long ctimeNanos, long inode) {
             return this.size == size
                     && this.mtimeNanos == mtimeNanos
@@ -178,7 +177,7 @@ public final class FileCache implements Closeable {
         }
     }
 
-    /** The few chunks that a file or a folder had, by fingerprint, but for those that the storage lacks. */
+    /** Indexes an entry's chunks by fingerprint, except lost ones. For short lists only. */
     static Map<ByteBuffer, Reference> byFingerprint(@Nullable Known before, Set<ChunkId> lacking) {
         if (before == null) {
             return Map.of();
@@ -204,8 +203,8 @@ public final class FileCache implements Closeable {
     /**
      * Opens the cache of a source.
      *
-     * @throws NoSuchFileException when there is none yet
-     * @throws Unusable when it is damaged or belongs to another key: read everything
+     * @throws NoSuchFileException if there is none yet
+     * @throws Unusable if it is damaged or has another key
      */
     public static FileCache open(Path path, Key key) throws IOException {
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
@@ -252,11 +251,10 @@ public final class FileCache implements Closeable {
     }
 
     /**
-     * The files of a folder that were known, by {@link Name}. Empty when the folder is not known. Their chunks can be read until
-     * the cache is closed.
+     * Returns a folder's cached files; empty if it is not cached. Their chunk lists are readable until the cache is closed.
      *
-     * @param folder path below the source, as bytes; empty for the source itself
-     * @throws IOException when its block is damaged: treat the folder as unknown
+     * @param folder path below the source; empty for the source itself
+     * @throws IOException if its block is damaged; treat the folder as not cached
      */
     public Map<Name, Known> folder(byte[] folder) throws IOException {
         List<Long> blocks = index.blocks(hash(folder));
@@ -274,7 +272,7 @@ public final class FileCache implements Closeable {
         return found;
     }
 
-    /** Whether the heap has so many bytes, and a tenth of itself for the files that are then read. */
+    /** Whether the heap can spare these bytes and still keep a tenth free for reading files. */
     private static boolean hasRoom(long bytes) {
         long enough = bytes + Runtime.getRuntime().maxMemory() / 10;
         return bytes < SMALL_READ_BYTES || HeapGuard.HEAP.spare(enough) >= enough;
@@ -301,8 +299,7 @@ public final class FileCache implements Closeable {
         if (length < 8 || length > MAX_BLOCK_BYTES) {
             throw new IOException("damaged block of the file cache (length)");
         }
-        // Its bytes, and twice that when they are read. Names of one file, which had shared a list,
-        // get one each.
+        // The raw block, plus twice that once decoded. Hard links that shared a list get one each.
         if (!hasRoom(3L * length)) {
             throw new IOException("no memory for more of the file cache");
         }
@@ -369,7 +366,7 @@ public final class FileCache implements Closeable {
         return content;
     }
 
-    /** Checks a whole list now: when it is used, it is too late to read the file instead. */
+    /** Verifies the whole list up front: by the time it is used, it is too late to read the file instead. */
     private ChunkList list(int count, long offset, int checksum) throws IOException {
         CRC32C crc = new CRC32C();
         long end = offset + (long) ChunkList.RECORD_BYTES * count;
@@ -438,7 +435,7 @@ public final class FileCache implements Closeable {
         return hash ^ hash >>> 31;
     }
 
-    /** Writes the next cache beside the present one; it takes its place only by {@link #commit}. */
+    /** Writes a new cache beside the current one, which {@link #commit} replaces. */
     public static final class Writer implements Closeable {
         private final Path path;
         private final Path temporary;
@@ -474,7 +471,7 @@ public final class FileCache implements Closeable {
         }
 
         /**
-         * Adds a folder's files; not those of a path so long that the cache of a deep tree would be larger than the tree.
+         * Adds a folder's files. Skips overlong paths, with which a deep tree's cache could outgrow the tree.
          *
          * @param folder path below the source; empty for the source itself
          */
@@ -552,18 +549,17 @@ public final class FileCache implements Closeable {
             position += bytes.length;
         }
 
-        /** How many blocks it has so far. */
         public synchronized int blocks() {
             return index.count();
         }
 
         /**
-         * Writes what there is so far into a cache of its own, durably, and goes on.
+         * Durably saves the content so far as a separate cache. This writer stays open.
          *
-         * @param to replaced when it exists
-         * @param piece the part piece that keeps it
-         * @param blocks how many it had when the part piece was begun; later ones are not found in the copy
-         * @param unfinished files of folders that are not whole yet, by path
+         * @param to replaced if it exists
+         * @param piece the part piece that references the chunks
+         * @param blocks the block count when the part piece was begun; later blocks are not indexed in the copy
+         * @param unfinished the files of incomplete folders, by path
          */
         public synchronized void copy(
                 Path to, ChunkId piece, int blocks, Map<Name, List<Known>> unfinished)

@@ -14,7 +14,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Where in a {@link FileCache} the blocks of a folder are. It stays in the file; memory holds one hash of each page. Thread-safe. */
+/** Locates a folder's blocks in a {@link FileCache}. The index stays in the file; memory holds one hash of each page. Thread-safe. */
 final class FileCacheIndex {
     private static final int ENTRY_BYTES = 16;
     private static final int PAGE_ENTRIES = 64;
@@ -115,7 +115,7 @@ final class FileCacheIndex {
             return new StoredStrings(entries, 0, entries.size());
         }
 
-        /** Writes it with its count and checksum. */
+        /** Writes the entry count, the sorted entries and a checksum. */
         void writeTo(OutputStream out) throws IOException {
             CRC32C crc = new CRC32C();
             byte[] head = ByteBuffer.allocate(Integer.BYTES).putInt(count).array();

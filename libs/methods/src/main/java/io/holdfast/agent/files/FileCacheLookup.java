@@ -21,12 +21,11 @@ import org.slf4j.LoggerFactory;
 final class FileCacheLookup implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(FileCacheLookup.class);
 
-    /** Nothing is known. */
     static final FileCacheLookup NONE = new FileCacheLookup(List.of(), null);
 
     private final List<FileCache> caches;
 
-    /** Of the last whole backup. A part piece may lack the nodes that its cache names. */
+    /** The cache of the last complete backup. A part piece may lack the nodes that its cache names. */
     private final @Nullable FileCache whole;
 
     private FileCacheLookup(List<FileCache> caches, @Nullable FileCache whole) {
@@ -35,9 +34,9 @@ final class FileCacheLookup implements AutoCloseable {
     }
 
     /**
-     * Opens the caches that can be used.
+     * Opens the usable caches.
      *
-     * @param files the newest first; the last is that of a whole backup
+     * @param files newest first; the last belongs to a complete backup
      */
     static FileCacheLookup open(List<Path> files, FileCache.Key key, JobStorage storage)
             throws IOException {
@@ -69,7 +68,6 @@ final class FileCacheLookup implements AutoCloseable {
         return new FileCacheLookup(used, whole);
     }
 
-    /** The files of a folder that are known, by name. */
     Map<FileCache.Name, FileCache.Known> folder(byte[] folder) {
         Map<FileCache.Name, FileCache.Known> known = Map.of();
         for (FileCache cache : caches.reversed()) {

@@ -23,7 +23,7 @@ final class FileCacheWriter implements PartPieces.Notes {
     private final Path partFile;
     private final Set<FolderInProgress> unfinished = ConcurrentHashMap.newKeySet();
 
-    /** In the order in which their nodes are sent. Guarded by this. */
+    /** Folders whose nodes are not yet sent, in send order. Guarded by {@code this}. */
     private final Queue<Finished> waiting = new ArrayDeque<>();
 
     private record Finished(FolderInProgress folder, ChunkId node) {}
@@ -38,7 +38,7 @@ final class FileCacheWriter implements PartPieces.Notes {
         unfinished.add(folder);
     }
 
-    /** A folder has got its node. */
+    /** Called when a folder's manifest node has been created. */
     void finished(FolderInProgress folder, ChunkId node, Predicate<ChunkId> unsent)
             throws IOException {
         if (unsent.test(node)) {

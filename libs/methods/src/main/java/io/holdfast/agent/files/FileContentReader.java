@@ -65,14 +65,14 @@ final class FileContentReader {
         this.small = new byte[pass.spec().chunking().minBytes() + 1];
     }
 
-    /** Reads a file; empty when it vanished or cannot be read, which was told. */
+    /** Reads a file; logs and returns empty if it vanished or is unreadable. */
     Optional<FileReadResult> read(
             FolderInProgress folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
             throws IOException {
         return read(folder, name, relative, EarlierChunks.of(known, lacking), false);
     }
 
-    /** Reads the files of a {@link SmallFileBundler} into one chunk; one that is not tiny any more gets its own. */
+    /** Reads a bundle's files into one chunk. A file that has grown too large gets its own chunks. */
     List<Optional<FileReadResult>> read(List<FileToRead> files) throws IOException {
         List<Optional<FileReadResult>> read = new ArrayList<>(files.size());
         Map<ByteBuffer, Reference> had = new HashMap<>();
@@ -107,7 +107,7 @@ final class FileContentReader {
         return read;
     }
 
-    /** How many bytes of a file are in no chunk yet, because they wait for their bundle. */
+    /** Returns the bytes of a file that still have to be added to its bundle's chunk. */
     private static int waitingBytes(FileReadResult file) {
         return file.chunks().isEmpty() && file.holes().isEmpty() ? (int) file.size() : 0;
     }
@@ -194,7 +194,7 @@ final class FileContentReader {
                 : 0;
     }
 
-    /** Reads what is between the holes. */
+    /** Reads the file's data, skipping holes. */
     private OpenFile.Data content(
             OpenFile file,
             byte[] path,
@@ -218,7 +218,7 @@ final class FileContentReader {
                 }
                 return in;
             }
-            in = file.data(); // also for a file of the kernel, which does not say its size
+            in = file.data(); // starts over; also needed for kernel files, which report no size
         }
         lane.stream(in, before, chunks);
         return in;

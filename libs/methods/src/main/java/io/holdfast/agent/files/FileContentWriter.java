@@ -37,8 +37,8 @@ final class FileContentWriter implements AutoCloseable {
     private @Nullable Open open;
 
     /**
-     * @param chunks closed with this writer
-     * @param written told of all bytes of content
+     * @param fetcher closed with this writer
+     * @param onWritten receives the size of each write
      */
     FileContentWriter(
             SharedRestoreContext state,
@@ -57,7 +57,10 @@ final class FileContentWriter implements AutoCloseable {
         this.folders = new RestoreFolderManager(target, state::temporaryName);
     }
 
-    /** A chunk to fetch: the {@code index}th of a batch's {@code file}th file, and of {@code files - 1} files after it. */
+    /**
+     * A chunk to fetch: number {@code index} of the batch's file number {@code file}, shared by {@code files} consecutive
+     * files.
+     */
     private record Wanted(Reference chunk, int file, int index, int files) {
         Wanted forOneMore() {
             return new Wanted(chunk, file, index, files + 1);
@@ -81,7 +84,7 @@ final class FileContentWriter implements AutoCloseable {
             this.place = place;
         }
 
-        /** How many bytes of content follow here, past a hole that begins here. */
+        /** Skips a hole at the current position, and returns the number of data bytes before the next one. */
         long untilHole() {
             List<ManifestEntry.Hole> all = task.entry().holes();
             if (holes < all.size() && all.get(holes).offset() == position) {
@@ -92,9 +95,8 @@ final class FileContentWriter implements AutoCloseable {
         }
     }
 
-    /** Writes these files. A failure that concerns one file alone is logged, and the others go on. */
+    /** Writes the files. A failure that affects only one file is logged, and the rest continue. */
     void batch(List<FileToRestore> files) throws IOException {
-        // Positions of the batch: every chunk of every file, in order.
         List<FileToRestore> withContent = new ArrayList<>();
         for (FileToRestore file : files) {
             if (file.entry().content().isEmpty()) {
@@ -130,7 +132,7 @@ final class FileContentWriter implements AutoCloseable {
                         c = 0;
                         continue;
                     }
-                    break; // first what comes before
+                    break; // fetch the preceding chunks first
                 }
                 c++;
                 if (c == content.size()) {
@@ -151,7 +153,7 @@ final class FileContentWriter implements AutoCloseable {
                                 chunk(withContent.get(one.file() + i), one.index(), chunk);
                             }
                         });
-                // The rest of a file that has failed is not read: it would count against no limit.
+                // Skip the rest of a failed file: those reads would not count against any limit.
                 boolean failed = c > 0 && open == null;
                 fileAt = failed ? f + 1 : f;
                 chunkAt = failed ? 0 : c;
@@ -173,12 +175,12 @@ final class FileContentWriter implements AutoCloseable {
         }
     }
 
-    /** A small chunk is decoded sooner than another thread has begun. */
+    /** Small chunks decode faster than they can be handed to another thread. */
     private static boolean hasLargeChunks(ManifestEntry file) {
         return file.dataBytes() / file.content().size() > 4096;
     }
 
-    /** Whether two files are of one {@link SmallFileBundler}, or small and equal: their chunk is fetched and opened once. */
+    /** Whether two files consist of the same single chunk, as in a bundle, so that it is fetched and decoded once. */
     private static boolean sharesChunk(FileToRestore file, FileToRestore before) {
         List<Reference> content = file.entry().content();
         return content.size() == 1
@@ -186,7 +188,7 @@ final class FileContentWriter implements AutoCloseable {
                 && content.getFirst().equals(before.entry().content().getFirst());
     }
 
-    /** The list of a file's chunks is damaged from {@code chunk} on. */
+    /** Handles a chunk list that is damaged from index {@code chunk} on. */
     private void throughDamagedList(FileToRestore file, int chunk, IOException e)
             throws IOException {
         String damage = PieceReader.damage(e);
@@ -199,7 +201,7 @@ final class FileContentWriter implements AutoCloseable {
         damaged(file, damage);
     }
 
-    /** One chunk of a file; a failure that concerns the file alone is told and does not throw. */
+    /** A failure that affects only this file is logged, not thrown. */
     private void chunk(FileToRestore file, int index, ChunkFetcher.Chunk chunk) throws IOException {
         monitor.checkCancelled();
         monitor.checkBytes();
@@ -208,7 +210,7 @@ final class FileContentWriter implements AutoCloseable {
         }
         Open at = open;
         if (at == null || at.task != file) {
-            return; // failed before, which was told
+            return; // the file has already failed and was reported
         }
         byte[] plain;
         try {
@@ -258,7 +260,8 @@ final class FileContentWriter implements AutoCloseable {
                 flags.setFirst(fd, path, file.entry());
                 monitor.holes(file.entry().holes().size());
                 if (!file.entry().holes().isEmpty()) {
-                    // XFS sets room aside behind a file that grows, and keeps it in the next hole.
+                    // XFS preallocates space after a growing file, and would leave it allocated in
+                    // the next hole.
                     Posix.ftruncate(fd, file.entry().size(), path);
                 }
                 open = new Open(file, fd, place);
@@ -297,7 +300,7 @@ final class FileContentWriter implements AutoCloseable {
         state.wrote();
     }
 
-    /** The file is whole: attributes, and its name. */
+    /** Gives the completed file its attributes and final name. */
     private void finish() throws IOException {
         Open at = open;
         if (at == null) {
@@ -344,7 +347,7 @@ final class FileContentWriter implements AutoCloseable {
         }
     }
 
-    /** Keeps what came before the damaged chunk beside the file's name. */
+    /** Reports the damage, and keeps the data before it in a file with {@link #DAMAGED_SUFFIX}. */
     private void damaged(FileToRestore file, String why) {
         state.failed(file.entry());
         Open at = open;
@@ -377,7 +380,6 @@ final class FileContentWriter implements AutoCloseable {
         abandon();
     }
 
-    /** Removes a file that is not whole. */
     private void abandon() {
         Open at = open;
         if (at != null) {

@@ -11,13 +11,13 @@ import java.util.List;
  * hinder the restore are set last. Thread-safe.
  */
 final class FileFlagWriter {
-    /** Of a {@link Flagged} with what was found, but for its path. */
+    /** The heap use of a {@link Flagged}, excluding its path. */
     private static final int ENTRY_BYTES = 180;
 
-    /** Immutable and append-only would hinder the restore itself, synchronous ones slow it down. */
+    /** Immutable and append-only would block the restore; the sync flags would slow it down. */
     private static final int LAST_FLAGS = 0x10 | 0x20 | 0x8 | 0x10000;
 
-    /** What chattr calls them, by number of the bit. */
+    /** The chattr letter of each flag, by bit number. */
     private static final String FLAG_LETTERS = "sucSiadA..m...jtDT.....C";
 
     private final SharedRestoreContext state;
@@ -25,17 +25,17 @@ final class FileFlagWriter {
     private final long mostLinked;
     private final Waiting single = new Waiting();
 
-    /** These may still get other names, and so wait to the very end. */
+    /** Files that may still get hard links, so their flags wait until the very end. */
     private final Waiting linked = new Waiting();
 
-    /** What gets its last flags when nothing else is to be done with it. Many may wait, so it keeps nothing of the manifest. */
+    /** A file whose deferred flags are still to be set. Holds no manifest data, because there may be many. */
     private record Flagged(TreePath at, FileScanner.Stat found, int flags) {
         byte[] path() {
             return at.bytes();
         }
     }
 
-    /** Counted in bytes, for each keeps the names of all folders above it. */
+    /** A list measured in bytes, because each entry retains the names of its ancestors. */
     private static final class Waiting {
         private List<Flagged> all = new ArrayList<>();
         private long bytes;
@@ -66,24 +66,22 @@ final class FileFlagWriter {
         this(state, Runtime.getRuntime().maxMemory() / 12);
     }
 
-    /** @param mostLinked bytes of memory for files with hard links */
     FileFlagWriter(SharedRestoreContext state, long mostLinked) {
         this.mostLinked = mostLinked;
         this.state = state;
         this.monitor = state.monitor();
     }
 
-    /** Sets and clears the flags that do not hinder what is still to be done with the file. */
+    /** Sets and clears the flags that do not interfere with the rest of the restore. */
     void setFirst(int fd, byte[] path, ManifestEntry entry) throws Posix.Failure {
         setFlags(fd, path, entry.attributes().flags() & ~LAST_FLAGS, entry.attributes().flags());
     }
 
-    /** Whether an entry has flags that must wait. */
     static boolean hasLast(ManifestEntry entry) {
         return (entry.attributes().flags() & LAST_FLAGS) != 0;
     }
 
-    /** Keeps the flags that must wait for {@link #setLast}. */
+    /** Queues the entry's deferred flags for {@link #applyDeferred}. */
     void setLater(TreePath at, ManifestEntry entry, FileScanner.Stat found) {
         if (!hasLast(entry)) {
             return;
@@ -100,15 +98,15 @@ final class FileFlagWriter {
         }
     }
 
-    /** The memory that {@link #setLast} would free at any time. The caller keeps it small. */
+    /** Returns the memory that {@link #applyDeferred} could free now. The caller keeps it small. */
     long waitingKilobytes() {
         return single.bytes() >> 10;
     }
 
     /**
-     * Sets the flags that make things immutable.
+     * Sets the queued flags.
      *
-     * @param last whether no file gets another name any more, which an immutable one cannot
+     * @param linksDone whether all hard links exist; an immutable file cannot get more
      */
     void setLast(FolderHandles folders, boolean last) {
         set(single.take(), folders);
@@ -144,7 +142,7 @@ final class FileFlagWriter {
     /**
      * Sets the flags of an open file to exactly {@code flags}.
      *
-     * @param told those whose failure is told; others were inherited, and may stay
+     * @param reportMask the flags whose failure is logged; others were inherited and may stay
      */
     private void setFlags(int fd, byte[] path, int flags, int told) throws Posix.Failure {
         int now = Posix.flags(fd, path);
@@ -155,7 +153,7 @@ final class FileFlagWriter {
         try {
             Posix.setFlags(fd, wanted, path);
         } catch (Posix.Failure all) {
-            // Some file systems have only some of them.
+            // Retry one by one: some file systems support only some flags.
             StringBuilder lost = new StringBuilder();
             for (int bits = now ^ wanted; bits != 0; bits &= bits - 1) {
                 int bit = Integer.lowestOneBit(bits);

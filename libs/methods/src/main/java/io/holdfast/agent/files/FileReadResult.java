@@ -19,7 +19,7 @@ record FileReadResult(
         SmallFileBundler.Place place,
         long digest,
         boolean cacheable) {
-    /** Of a file that has not changed since it was read. */
+    /** Returns the result for an unchanged file, from its cache entry. */
     static FileReadResult of(FileScanner.Stat stat, FileCache.Known known) {
         return new FileReadResult(
                 stat,
@@ -33,17 +33,12 @@ record FileReadResult(
                 true);
     }
 
-    /** The same file, whose bytes are in a bundle. */
     FileReadResult in(KnownChunk bundle, SmallFileBundler.Place at) {
         return new FileReadResult(
                 stat, flags, bare, size, holes, List.of(bundle), at, digest, cacheable);
     }
 
-    /**
-     * What the cache keeps of it.
-     *
-     * @param seenAll whether the agent sees extended attributes of every kind
-     */
+    /** @param seesAllXattrs whether the agent can see extended attributes of every namespace */
     FileCache.Known known(byte[] name, boolean seenAll) {
         return new FileCache.Known(
                 name,

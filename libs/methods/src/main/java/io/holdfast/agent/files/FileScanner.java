@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Lists folders with file types and attributes, and applies exclusions, without reading content. Files are addressed by folder
  * descriptor and name, so no symlink is followed and no path is too long. Thread-safe: a job's workers share one instance.
  *
- * <p>What a user of tar or restic expects, and gets:
+ * <p>The rules follow tar and restic:
  *
  * <ul>
  *   <li>Other file systems below the source are entered, unless the job says {@code
@@ -45,8 +45,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>An exclude pattern that ends with a slash matches folders alone. One without another slash matches the name of a file or folder anywhere: {@code
  *       *.tmp}. One with a slash matches the path below the source, from its start when it begins
  *       with a slash: {@code /var/cache}, {@code build/*.o}. What is below an excluded folder is
- *       excluded too, and no pattern takes it in again. Otherwise the last pattern that fits decides, and one that begins with {@code !} takes
- *       in again what those before it leave out. The syntax is that of {@link Glob}.
+ *       excluded too, and no pattern can re-include it. Otherwise the last pattern that matches decides, and one that begins with {@code !} re-includes what earlier ones exclude. The syntax is that of {@link Glob}.
  *   <li>Extended attributes of users ({@code user.*}), access control lists (POSIX, NFSv4, Samba), capabilities, and
  *       {@code trusted.*} as root. Not those that belong to the machine ({@code security.selinux},
  *       {@code security.ima}).
@@ -110,33 +109,30 @@ public class FileScanner {
     private final Map<Integer, String> groups = new ConcurrentHashMap<>();
 
     /**
-     * What is left out.
+     * The exclusion rules.
      *
-     * @param exclude glob patterns, see above
-     * @param excludeLarger files of more bytes; 0 for none
+     * @param exclude glob patterns, as described for this class
+     * @param excludeLarger the size in bytes above which files are excluded; 0 for no limit
      */
     public record Rules(
             List<String> exclude,
             boolean oneFileSystem,
             boolean excludeCaches,
             long excludeLarger) {
-        /** Copies the list. */
         public Rules {
             exclude = List.copyOf(exclude);
         }
 
-        /** These patterns alone. */
         public static Rules of(List<String> exclude) {
             return new Rules(exclude, false, false, 0);
         }
     }
 
     /**
-     * One pattern.
+     * An exclude pattern.
      *
-     * @param ofName whether it is compared with a name alone
-     * @param ofFolders whether it fits folders alone
-     * @param out whether it leaves out what fits; else that is taken in again
+     * @param nameOnly whether it matches the file name instead of the path
+     * @param excludes false if it re-includes its matches
      */
     private record Rule(String text, Pattern glob, boolean ofName, boolean ofFolders, boolean out) {
         boolean fits(String relative) {
@@ -146,11 +142,7 @@ public class FileScanner {
         }
     }
 
-    /**
-     * A scanner with these rules.
-     *
-     * @throws IllegalArgumentException naming the pattern that is none
-     */
+    /** @throws IllegalArgumentException if a pattern is invalid */
     public FileScanner(Rules rules) {
         this.rules = rules;
         unmatched.addAll(rules.exclude());
@@ -180,12 +172,12 @@ public class FileScanner {
     }
 
     /**
-     * What {@code lstat} says.
+     * The result of {@code lstat}.
      *
      * @param mode type and permission bits
      * @param changed when any attribute was last changed
      * @param special {@code st_rdev} of a device
-     * @param blocks of 512 bytes that it takes on the disk
+     * @param blocks allocated 512-byte blocks
      * @param mountRoot whether something is mounted here, even from the same file system; false before Linux 5.8
      */
     public record Stat(
@@ -201,7 +193,7 @@ public class FileScanner {
             int links,
             long blocks,
             boolean mountRoot) {
-        /** What it is. @throws IOException for a type that Linux does not have */
+        /** @throws IOException for an unknown file type */
         public ManifestEntry.Type type() throws IOException {
             return switch (mode & Posix.S_IFMT) {
                 case Posix.S_IFREG -> ManifestEntry.Type.FILE;
@@ -216,7 +208,7 @@ public class FileScanner {
             };
         }
 
-        /** True when {@code later} shows the same bytes: not written, not replaced. */
+        /** Whether {@code later} shows that the file was neither modified nor replaced. */
         public boolean same(Stat later) {
             return size == later.size
                     && modified.equals(later.modified)
@@ -225,29 +217,25 @@ public class FileScanner {
                     && mode == later.mode;
         }
 
-        /** True when both are of one inode. */
         boolean isSameFile(Stat other) {
             return inode == other.inode && device == other.device;
         }
 
-        /** The same, as a mount point or as none. */
         Stat mounted(boolean is) {
             return new Stat(
                     mode, uid, gid, size, modified, changed, inode, device, special, links, blocks,
                     is);
         }
 
-        /** Whether parts of it may be holes. */
         boolean isSparse() {
             return blocks < (size + 511) / 512;
         }
 
-        /** {@link #modified} in nanoseconds, of which only the low 64 bits are left: to compare. */
+        /** Returns {@link #modified} in nanoseconds, truncated to 64 bits; for comparison only. */
         long mtimeNanos() {
             return nanos(modified);
         }
 
-        /** {@link #changed} in the same way. */
         long ctimeNanos() {
             return nanos(changed);
         }
@@ -257,7 +245,7 @@ public class FileScanner {
         }
     }
 
-    /** Looks at what stands in an open folder, not at what a symlink points to. */
+    /** Does not follow symlinks. */
     Stat stat(int folder, byte[] name) throws IOException {
         try {
             return Posix.stat(folder, name);
@@ -266,7 +254,7 @@ public class FileScanner {
         }
     }
 
-    /** Opens a folder as {@link FolderHandles#open} does, and fails as the JDK would. */
+    /** Like {@link FolderHandles#open}, but throws the JDK's exception types. */
     static int open(FolderHandles folders, byte[] path) throws IOException {
         try {
             return folders.open(path);
@@ -275,12 +263,11 @@ public class FileScanner {
         }
     }
 
-    /** Opens a file in an open folder. */
     OpenFile openFile(int folder, byte[] name) throws IOException {
         return OpenFile.open(folder, name);
     }
 
-    /** Gives the names in an open folder to {@code goesOn}, as {@link Posix#eachName} does. */
+    /** Passes each name in an open folder to the visitor until it returns false. */
     void list(int folder, byte[] path, Predicate<byte[]> goesOn) throws IOException {
         try {
             Posix.eachName(folder, path, goesOn);
@@ -303,7 +290,7 @@ public class FileScanner {
         return ErrorText.of(e);
     }
 
-    /** What the JDK would have thrown, when it has a name for it. */
+    /** Converts a failure to the matching JDK exception, if there is one. */
     static IOException asOfTheJdk(Posix.Failure e, byte[] path) {
         String text = PathBytes.text(path);
         if (e.isGone()) {
@@ -313,10 +300,8 @@ public class FileScanner {
     }
 
     /**
-     * Whether a rule leaves it out.
-     *
-     * @param relative path below the source, not empty
-     * @param isFolder whether a folder is there; asked only where that matters
+     * @param relative a non-empty path below the source
+     * @param isFolder evaluated only if a pattern needs it
      */
     boolean excluded(byte[] relative, BooleanSupplier isFolder) {
         String path = new String(relative, StandardCharsets.UTF_8);
@@ -354,20 +339,18 @@ public class FileScanner {
         }
     }
 
-    /** Whether there is any pattern that could leave something out. */
     public boolean excludesAnything() {
         return !patterns.isEmpty();
     }
 
-    /** Whether a file is left out for its size. */
     boolean isTooLarge(Stat file) {
         return rules.excludeLarger() > 0 && file.size() > rules.excludeLarger();
     }
 
     /**
-     * Whether a folder says that it is a cache, which is left out but for that sign.
+     * Whether a folder is excluded as a cache. Only its tag file is then backed up.
      *
-     * @param folder an open folder that has a {@link #isCacheTag}
+     * @param folderFd an open folder that contains a {@code CACHEDIR.TAG}
      * @see <a href="https://bford.info/cachedir/">Cache Directory Tagging Specification</a>
      */
     boolean isCache(int folder) {
@@ -377,20 +360,15 @@ public class FileScanner {
         try (OpenFile tag = OpenFile.open(folder, CACHE_TAG)) {
             return Arrays.equals(tag.data().readNBytes(CACHE_SIGNATURE.length), CACHE_SIGNATURE);
         } catch (IOException e) {
-            return false; // it is backed up, and what is wrong with it told then
+            return false; // not excluded, so the error is reported when it is read
         }
     }
 
-    /** Whether this is the name of the file by which a folder says so. */
     static boolean isCacheTag(byte[] name) {
         return Arrays.equals(name, CACHE_TAG);
     }
 
-    /**
-     * Why a folder on another file system than its parent is not entered; empty when it is.
-     *
-     * @param folder an open folder where another file system is mounted
-     */
+    /** Returns why the file system mounted on an open folder is not entered; empty if it is. */
     String barrier(int folder) throws IOException {
         if (rules.oneFileSystem()) {
             return "another file system is mounted here; one-file-system keeps an empty folder";
@@ -401,7 +379,6 @@ public class FileScanner {
                 : "";
     }
 
-    /** All that is kept of a file besides its content. */
     FileAttributes attributes(
             int folder, byte[] name, Stat stat, int flags, SortedMap<String, byte[]> xattrs) {
         return new FileAttributes(
@@ -416,9 +393,9 @@ public class FileScanner {
     }
 
     /**
-     * Extended attributes of what stands in an open folder, sorted by full name; of a symlink itself.
+     * Returns a file's extended attributes by name, without following symlinks.
      *
-     * @param name empty for the folder
+     * @param name empty for the folder itself
      */
     SortedMap<String, byte[]> xattrs(int folder, byte[] name) throws IOException {
         byte[] path = Posix.below(folder, name);
@@ -482,7 +459,7 @@ public class FileScanner {
         return name;
     }
 
-    /** The name; null when the file was given away, or vanished, in this moment. */
+    /** Returns null if the file has just vanished or changed its owner. */
     private static @Nullable String name(int id, Path file, String number, String key) {
         try {
             Map<String, Object> at =
@@ -492,7 +469,7 @@ public class FileScanner {
                 return null;
             }
             String name = at.get(key) instanceof Principal principal ? principal.getName() : "";
-            // The JDK answers the number where there is no name.
+            // The JDK returns the numeric id if there is no name.
             return name.equals(Integer.toString(id)) || name.equals(Integer.toUnsignedString(id))
                     ? ""
                     : name;

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A listed file that the backup must read unless the cache shows it unchanged.
  *
- * @param inode null when the file has one name
- * @param before what the cache knows of an earlier state of the file
+ * @param inode null unless the file has hard links
+ * @param before the file's cache entry, if any
  */
 @SuppressWarnings("ArrayRecordComponent")
 record FileToRead(
@@ -15,7 +15,7 @@ record FileToRead(
         FileScanner.Stat stat,
         @Nullable HardLinkedFile inode,
         FileCache.@Nullable Known before) {
-    /** Below the source. */
+    /** Returns the path relative to the source. */
     byte[] path() {
         return PathBytes.join(folder.path(), name);
     }

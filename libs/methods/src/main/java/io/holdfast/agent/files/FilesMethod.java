@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The method for files and folders. Makes an order into a {@link BackupJob}, a {@link RestoreJob} or a {@link
+ * The method for files and folders. Turns an order into a {@link BackupJob}, a {@link RestoreJob} or a {@link
  * RestorePreview}, and the job's result into an outcome.
  */
 public final class FilesMethod implements Method {
@@ -31,7 +31,7 @@ public final class FilesMethod implements Method {
 
     private static final String UNPRIVILEGED = "unprivileged";
 
-    /** A path in the input's location, to which the backup keeps; may come several times. */
+    /** A repeatable parameter that limits the backup to a path below the input's location. */
     private static final String SOURCE = "source";
 
     private final String version;
@@ -40,10 +40,8 @@ public final class FilesMethod implements Method {
     private final InstantSource clock;
 
     /**
-     * The method of one agent.
-     *
-     * @param cacheFolder for what is known of unchanged files; it must exist
-     * @param workers threads of a job
+     * @param cacheFolder an existing folder for the file caches
+     * @param workers threads per job
      */
     public FilesMethod(String version, Path cacheFolder, int workers, InstantSource clock) {
         this.version = version;
@@ -69,8 +67,8 @@ public final class FilesMethod implements Method {
 
     @Override
     public Parameters targetParameters() {
-        // Of all but numeric-owners and unprivileged, a node also fills the order's fields; copy
-        // and program are for Copies.
+        // The node copies all except numeric-owners and unprivileged into the order's fields; copy
+        // and program are for owners' copies.
         return new Parameters(
                 List.of("overwrite", "dry-run", NUMERIC_OWNERS, UNPRIVILEGED),
                 List.of("overwrite", "from", "include", "without", "copy", "program"));
@@ -83,7 +81,7 @@ public final class FilesMethod implements Method {
                 outcome(new BackupJob(spec, backup.keys(), storage, monitor, clock).run());
     }
 
-    /** What a backup is to read. Refuses an order that is wrong. */
+    /** Validates a backup order and converts it to a spec. */
     BackupJob.Spec spec(Backup backup) {
         UUID id = backup.piece().job();
         Identifier input = backup.input();
@@ -120,7 +118,7 @@ public final class FilesMethod implements Method {
                 backup.piece().beside());
     }
 
-    /** As paths below the input's location. */
+    /** Returns the sources as paths relative to the input's location. */
     private static List<String> sources(Identifier input) {
         String location = input.location();
         String folder = location.endsWith("/") ? location : location + "/";
@@ -195,7 +193,7 @@ public final class FilesMethod implements Method {
         return order.hasGrant() || order.getRevoked() || order.getElsewhere();
     }
 
-    /** Adds what the operator should know to the message. It is no warning: the restore is as it was ordered. */
+    /** Appends cautions for the operator to the message. They are not warnings, because the restore did what was ordered. */
     private static Outcome.Builder withCautions(
             Outcome.Builder outcome,
             RestoreOrder order,
@@ -213,7 +211,7 @@ public final class FilesMethod implements Method {
     private static Overwrite overwrite(RestoreOrder what) {
         if (what.getOverwrite() == RestoreOrder.Overwrite.UNRECOGNIZED) {
             throw RpcErrors.refused(
-                    "This agent does not know what the restore is to overwrite",
+                    "This agent does not support the restore's overwrite mode",
                     "Install its newest version");
         }
         return Overwrite.valueOf(what.getOverwrite().name());
@@ -244,7 +242,7 @@ public final class FilesMethod implements Method {
         return outcome;
     }
 
-    /** A sentence about the disk that a target is on, or would be made on; empty when that is unknown. */
+    /** Returns a sentence about the free space on the target's disk; empty if unknown. */
     private static String room(String target) {
         for (File at = new File(target); at != null; at = at.getParentFile()) {
             if (at.getTotalSpace() > 0) {

@@ -19,16 +19,16 @@ class FolderHandles implements AutoCloseable {
         this(first, SnapshotView.NONE);
     }
 
-    /** Folders that may lie in several snapshots. */
+    /** Opens folders through a view that may span several snapshots. */
     FolderHandles(int first, SnapshotView view) {
         this.first = first;
         this.view = view;
     }
 
     /**
-     * A descriptor of a folder, valid until another folder is asked for.
+     * Returns a folder's descriptor, valid until another folder is opened.
      *
-     * @param relative path below the first folder, names joined by slashes; empty for that one
+     * @param relative the path below the root; empty for the root
      */
     final int open(byte[] relative) throws Posix.Failure {
         int depth = 0;

@@ -8,7 +8,7 @@ import java.util.function.LongUnaryOperator;
 
 /**
  * Divides the heap among a backup's unfinished folders. Any user can craft a tree to exhaust it, with long links, attributes, holes
- * or nested large folders. So a folder and its ancestors may hold {@value #SHARES} times the remaining free heap: the largest stops
+ * or nested large folders. So a folder and its ancestors may hold {@value #FREE_HEAP_FACTOR} times the remaining free heap: the largest stops
  * first and leaves space for small ones. Folder usage is estimated; free heap is measured. Thread-safe.
  *
  * @see "Choudhury and Hahne, Dynamic queue length thresholds for shared-memory packet switches, 1998"
@@ -27,17 +27,15 @@ final class FolderHeapBudget {
     private long spareThen = Long.MAX_VALUE / SHARES / 2;
 
     /**
-     * Memory of which nothing is held yet.
-     *
-     * @param measure as {@code HeapGuard.spare}
-     * @param step it measures whenever folders hold so many bytes more, or less
+     * @param spareHeap measures the free heap, like {@code HeapGuard.spare}
+     * @param stepBytes the change in usage that triggers a new measurement
      */
     FolderHeapBudget(LongUnaryOperator measure, long step) {
         this.measure = measure;
         this.step = step;
     }
 
-    /** What an entry takes beyond a plain one, in bytes. */
+    /** Returns an entry's heap use beyond that of a plain entry. */
     static long beyondPlain(ManifestEntry entry) {
         long bytes =
                 entry.linkTarget().length + ofContent(entry.content().size(), entry.holes().size());
@@ -47,13 +45,13 @@ final class FolderHeapBudget {
         return bytes;
     }
 
-    /** The same of a file's content. A long list of chunks is not in memory. */
+    /** Returns the extra heap use of a file's chunks and holes. Long chunk lists are kept on disk. */
     static long ofContent(int chunks, int holes) {
         int further = chunks > ChunkList.FEW ? 0 : Math.max(0, chunks - 1);
         return (long) CHUNK_BYTES * further + (long) HOLE_BYTES * holes;
     }
 
-    /** Comes before a folder's first entry. */
+    /** Must be called before a folder's first entry is added. */
     synchronized void begin(FolderInProgress folder) {
         for (FolderInProgress at = folder.parent; at != null; at = at.parent) {
             folder.heldAbove += at.held;
@@ -65,13 +63,12 @@ final class FolderHeapBudget {
         held += bytes;
     }
 
-    /** Forgets a folder that is written. */
+    /** Releases the memory of a folder that has been written. */
     synchronized void end(FolderInProgress folder) {
         held -= folder.held;
         folder.held = 0;
     }
 
-    /** Whether a folder may take more. */
     synchronized boolean hasRoom(FolderInProgress folder) {
         if (Math.abs(held - heldThen) > step) {
             heldThen = held;
@@ -80,7 +77,11 @@ final class FolderHeapBudget {
         return folder.heldAbove + folder.held <= SHARES * (spareThen - (held - heldThen));
     }
 
-    /** The same. @throws JobFailed when no folder may: all the rest of the tree would be left out */
+    /**
+     * Like {@link #hasCapacity}.
+     *
+     * @throws JobFailed if no folder has capacity, since the rest of the tree would be skipped
+     */
     synchronized boolean admits(FolderInProgress folder) throws JobFailed {
         boolean room = hasRoom(folder);
         if (spareThen < 0) {

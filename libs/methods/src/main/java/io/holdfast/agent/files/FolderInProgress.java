@@ -31,20 +31,20 @@ final class FolderInProgress implements PartPieces.Unfinished {
     final List<ManifestEntry> entries = new ArrayList<>();
     final List<FileCache.Known> known = new ArrayList<>();
 
-    /** Its manifest nodes in the last backup, where the storage has them all. */
+    /** The folder's manifest nodes from the last backup; null if the storage may have lost any. */
     FileCache.@Nullable Known nodesBefore;
 
-    // What it holds in all, and those above it when it began; for FolderHeapBudget alone.
+    // Heap use of this folder, and of its ancestors when it began. Used only by FolderHeapBudget.
     long held;
     long heldAbove;
 
-    /** Of the several sources, the one that the folder is in; -1 above them. */
+    /** The index of the source that contains this folder; -1 for an ancestor of the sources. */
     final int source;
 
-    /** Null for a folder. */
+    /** Null unless this is a slice. */
     final LargeFolderSlicer.@Nullable Slice slice;
 
-    /** Of a folder that was cut: its slices that are written. Each has an entry, too, which a part piece keeps. */
+    /** The written slices of a sliced folder. Each also has an entry, so that a part piece retains it. */
     final List<ManifestWriter.Slice> slices = new ArrayList<>(0);
 
     FolderInProgress(
@@ -65,13 +65,12 @@ final class FolderInProgress implements PartPieces.Unfinished {
         this.slice = slice;
     }
 
-    /** A slice with these names, for which this folder waits. */
+    /** Creates a slice that must complete before this folder does. */
     FolderInProgress cut(LargeFolderSlicer.Slice names) {
         pending.incrementAndGet();
         return new FolderInProgress(this, at, stat, source, names);
     }
 
-    /** Takes a slice that is written. */
     synchronized void add(ManifestWriter.Slice written) {
         slices.add(written);
         entries.add(ManifestEntry.directory(written.firstName(), NO_ATTRIBUTES, written.node()));
@@ -85,7 +84,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
         known.add(file);
     }
 
-    /** Writes the node of its sorted entries, and remembers that for the next backup. */
+    /** Writes the folder's manifest node, and caches it for the next backup. */
     Reference node(PieceWriter.Lane lane, List<ManifestEntry> sorted) throws IOException {
         if (!slices.isEmpty()) {
             slices.sort(
@@ -107,7 +106,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
         return at.bytes();
     }
 
-    /** Under which path the {@link FileCache} knows its files. No real path has a zero. */
+    /** Returns the folder's key in the {@link FileCache}. A slice's key contains a NUL, so it matches no real path. */
     byte[] cachePath() {
         return slice == null
                 ? path()

@@ -16,7 +16,6 @@ final class FolderListing implements AutoCloseable {
     private boolean hasCacheTag;
     private boolean hasStoreMarker;
 
-    /** An empty one. */
     FolderListing(BackupJob.Pass pass) {
         this.sorter = new ExternalSorter(pass.spec().cacheFolder(), pass.hook().sortBytes());
         this.monitor = pass.monitor();
@@ -68,7 +67,6 @@ final class FolderListing implements AutoCloseable {
         return hasStoreMarker;
     }
 
-    /** See {@link ExternalSorter#sorted}. */
     Iterator<byte[]> sorted() {
         return isEmpty() ? Collections.emptyIterator() : sorter.sorted();
     }

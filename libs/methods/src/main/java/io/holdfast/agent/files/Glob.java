@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * A pattern of a path as gitignore has it: {@code *} and {@code ?} stay within a name, {@code **}{@code /} stands for any number of
+ * A path pattern in gitignore syntax: {@code *} and {@code ?} stay within a name, {@code **}{@code /} stands for any number of
  * folders, {@code /**} for all that is in one, {@code [a-z]} for one of a set of characters, and a backslash escapes the next
  * character. Pure.
  *
@@ -36,9 +36,9 @@ final class Glob {
     }
 
     /**
-     * What matches whole paths.
+     * Compiles a glob into a pattern that matches whole paths.
      *
-     * @throws PatternSyntaxException when it is no such pattern
+     * @throws PatternSyntaxException if the glob is invalid
      */
     static Pattern compile(String glob) {
         Glob reader = new Glob(glob);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * every name of an untracked inode counts as its first. Names must arrive in tree walk order. Not thread-safe.
  */
 final class HardLinkIndex {
-    /** Of an entry of the map, its key and its value, but for the name. */
+    /** The heap use of a map entry, excluding the name. */
     private static final int ENTRY_BYTES = 80;
 
     private final Map<Integer, TreePath> names = new HashMap<>();
@@ -17,17 +17,16 @@ final class HardLinkIndex {
     private long bytes;
     private TreePath last = TreePath.TOP;
 
-    /** As many as fit into a quarter of the memory: some 400,000 in that of an agent. */
+    /** Uses up to a quarter of the heap: about 400,000 inodes in an agent. */
     HardLinkIndex() {
         this(Runtime.getRuntime().maxMemory() / 4);
     }
 
-    /** As many as fit into so many bytes, about. */
     HardLinkIndex(long most) {
         this.most = most;
     }
 
-    /** The first name of an inode that has this one, too; null when this is the first. */
+    /** Returns the inode's first name, or null if this is the first, which is recorded unless the index is full. */
     @Nullable TreePath before(int inode, TreePath name) {
         TreePath first = names.get(inode);
         if (first == null && !isFull()) {
@@ -38,12 +37,10 @@ final class HardLinkIndex {
         return first;
     }
 
-    /** The first name of an inode that {@link #before} has told of. */
     @Nullable TreePath of(int inode) {
         return names.get(inode);
     }
 
-    /** Whether no more are remembered. */
     boolean isFull() {
         return bytes >= most;
     }

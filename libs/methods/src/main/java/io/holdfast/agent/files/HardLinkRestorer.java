@@ -36,7 +36,7 @@ final class HardLinkRestorer {
         this.firstNames = firstNames;
     }
 
-    /** Takes a further name of a file, to link it later; false when the caller has to make the file itself. */
+    /** Queues an additional name of a file for linking. Returns false if the caller must create the file itself. */
     boolean takes(TreePath at, ManifestEntry entry) {
         if (entry.hardlink() != 0) {
             if (firstNames.before(entry.hardlink(), at) != null) {
@@ -55,12 +55,10 @@ final class HardLinkRestorer {
         return false;
     }
 
-    /** How many names wait. */
     int waiting() {
         return links.size();
     }
 
-    /** Makes the links that wait, and forgets them. */
     void make(FolderHandles folders) {
         try (FolderHandles from = new FolderHandles(target)) {
             for (Link link : links) {
@@ -100,7 +98,7 @@ final class HardLinkRestorer {
         links.clear();
     }
 
-    /** A new name takes the place of an old one; of two names of one file nothing is replaced. */
+    /** Renames over the old name, then unlinks the temporary one: rename(2) does nothing if both are links to one file. */
     private static void replace(int folder, byte[] temporary, byte[] name) throws Posix.Failure {
         try {
             Posix.renameat(folder, temporary, folder, name);
@@ -108,7 +106,7 @@ final class HardLinkRestorer {
             try {
                 Posix.unlinkat(folder, temporary, false);
             } catch (Posix.Failure e) {
-                // As it should be: it was renamed.
+                // Expected: the rename removed it.
             }
         }
     }

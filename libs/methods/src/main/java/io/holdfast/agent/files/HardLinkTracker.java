@@ -9,14 +9,14 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * Tracks the hard-linked files that one backup has met. Each keeps its number to the end, in a table that moves to a file as it grows. What was read
- * of it is kept for the newest only: an older one is read again under its next name. Thread-safe.
+ * Tracks the hard-linked files that one backup has seen. Each keeps its number for the whole backup, in a table that spills to
+ * disk. Read results are cached only for recent files; an evicted file is read again under its next name. Thread-safe.
  */
 final class HardLinkTracker {
-    /** A {@link HardLinkedFile} with the content of a small file. */
+    /** The heap use of a small file's {@link HardLinkedFile}. */
     private static final int KEPT_BYTES = 700;
 
-    // The longs of a slot.
+    // Field indexes within a table slot.
     private static final int NUMBER = 0;
     private static final int DEVICE = 1;
     private static final int INODE = 2;
@@ -25,7 +25,7 @@ final class HardLinkTracker {
     private final long mostKept;
     private final SequencedMap<Integer, HardLinkedFile> kept = new LinkedHashMap<>();
 
-    // A hash table from number to file, with open addressing; 0 is no number.
+    // An open-addressing hash table from number to file; 0 marks an empty slot.
     private final TempFileFolder scratchFolder;
     private MemorySegment table;
     private long slots = 64;
@@ -43,20 +43,21 @@ final class HardLinkTracker {
         this.mostKept = mostKept;
     }
 
-    /** This file, with a number that no other file of the piece has. */
+    /** Returns the tracked file, whose number is unique within the piece. */
     HardLinkedFile of(FileScanner.Stat stat) {
         return of(stat.device(), stat.inode());
     }
 
     synchronized HardLinkedFile of(long device, long inode) {
-        // From the inode, so that unchanged folders keep their nodes.
+        // Derived from the inode, so that unchanged folders keep their manifest nodes.
         int number = (int) (inode & Integer.MAX_VALUE);
         long slot = slotOf(number);
         while (number == 0
                 || get(table, slot, NUMBER) != 0
                         && (get(table, slot, DEVICE) != device
                                 || get(table, slot, INODE) != inode)) {
-            // Far away: file systems count their inodes alike, so the next number is taken, too.
+            // Jump far: file systems number inodes alike, so the next number is probably taken,
+            // too.
             number = number * 1_103_515_245 + 12_345 & Integer.MAX_VALUE;
             slot = slotOf(number);
         }
@@ -69,7 +70,7 @@ final class HardLinkTracker {
         return found;
     }
 
-    /** Says what the content of a file takes beyond that of a small one, in bytes. */
+    /** Records a file's heap use beyond that of a small file. */
     synchronized void weigh(HardLinkedFile inode, long bytes) {
         if (inode.equals(kept.get(inode.number))) {
             moreBytes += bytes - inode.moreBytes;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class HardLinkedFile {
     final int number;
 
-    /** See {@link HardLinkTracker#weigh}, for which alone it is. */
+    /** Used only by {@link HardLinkTracker}, for heap accounting. */
     long moreBytes;
 
     private @Nullable FileReadResult content;
@@ -16,13 +16,13 @@ final class HardLinkedFile {
     private boolean counted;
     private final List<FileToRead> waiting = new ArrayList<>();
 
-    /** @param counted whether the backup has met the file before, and forgotten its content */
+    /** @param counted whether the backup has already counted this file's bytes */
     HardLinkedFile(int number, boolean counted) {
         this.number = number;
         this.counted = counted;
     }
 
-    /** Takes what was read or known; false when its bytes have been counted already. */
+    /** Stores the file's content. Returns false if its bytes were already counted. */
     synchronized boolean offer(FileReadResult found) {
         boolean first = !counted;
         counted = true;
@@ -30,7 +30,10 @@ final class HardLinkedFile {
         return first;
     }
 
-    /** What is known; else null, and {@code task} either waits or has become the reader. */
+    /**
+     * Returns the content if known. Otherwise returns null, and {@code task} either becomes the reader or is queued, which runs
+     * {@code onQueued}.
+     */
     synchronized @Nullable FileReadResult claim(FileToRead task, Runnable waits) {
         if (content == null && claimed) {
             waiting.add(task);
@@ -40,7 +43,7 @@ final class HardLinkedFile {
         return content;
     }
 
-    /** Ends a claim; the tasks that waited for it. */
+    /** Ends the claim and returns the tasks that were waiting. */
     synchronized List<FileToRead> release() {
         claimed = false;
         List<FileToRead> released = List.copyOf(waiting);

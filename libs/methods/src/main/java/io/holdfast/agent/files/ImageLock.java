@@ -44,7 +44,7 @@ public final class ImageLock implements AutoCloseable {
         return fcntl(F_OFD_GETLK, F_WRLCK, WRITER_BYTE, 1) != F_UNLCK;
     }
 
-    /** Returns the type that the kernel leaves in the {@code struct flock}. A length of 0 reaches to the end. */
+    /** Returns the lock type that the kernel leaves in the {@code struct flock}. A length of 0 means to the end of the file. */
     private short fcntl(int command, short type, long start, long length) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment flock = arena.allocate(JAVA_LONG, 4);

@@ -16,12 +16,12 @@ import java.util.stream.IntStream;
 final class IncludeFilter {
     private final List<byte[]> wanted;
 
-    /** Nothing else is wanted than what is in these; empty for no such bound. */
+    /** Nothing outside these paths is included; empty for no restriction. */
     private final List<byte[]> bounds;
 
     private final Set<Integer> found = ConcurrentHashMap.newKeySet();
 
-    /** @param wanted paths below the tree's top; empty for everything */
+    /** @param includes paths below the tree's root; empty for everything */
     IncludeFilter(List<byte[]> wanted) {
         this(wanted, List.of());
     }
@@ -51,7 +51,7 @@ final class IncludeFilter {
         return wanted;
     }
 
-    /** The same, as far as it is in these paths below the tree's top; none for no bound. */
+    /** Returns this filter restricted to the given paths; an empty list restricts nothing. */
     IncludeFilter within(List<String> paths) {
         return new IncludeFilter(wanted, paths.stream().map(RestoreFolderManager::utf8).toList());
     }
@@ -60,17 +60,16 @@ final class IncludeFilter {
         return !bounds.isEmpty();
     }
 
-    /** False for what only leads to the bounds, or lies beside them. */
+    /** Whether the path is at or below a bound. Ancestors of the bounds are not. */
     boolean isInBounds(byte[] path) {
         return bounds.isEmpty() || bounds.stream().anyMatch(bound -> isAtOrBelow(path, bound));
     }
 
-    /** Whether no path was named. */
     boolean everything() {
         return wanted.isEmpty();
     }
 
-    /** Whether it, or something above it, is wanted. */
+    /** Whether the path is at or below an include path, which is then marked as found. */
     boolean wants(byte[] path) {
         boolean wants = everything();
         for (int i = 0; i < wanted.size(); i++) {
@@ -82,7 +81,7 @@ final class IncludeFilter {
         return wants && isInBounds(path);
     }
 
-    /** Whether something below it is wanted. */
+    /** Whether an included path is at or below this one. */
     boolean leadsTo(byte[] path) {
         boolean toWanted = wanted.stream().anyMatch(want -> isAtOrBelow(want, path));
         if (isInBounds(path)) {
@@ -94,12 +93,11 @@ final class IncludeFilter {
                         || wanted.stream().anyMatch(want -> isAtOrBelow(path, want)));
     }
 
-    /** Whether it is one of those that were named. */
     boolean names(byte[] path) {
         return indexOf(path) >= 0;
     }
 
-    /** Which of those that were named this is; -1 for none. */
+    /** Returns the path's index among the include paths, or -1. */
     int indexOf(byte[] path) {
         return IntStream.range(0, wanted.size())
                 .filter(i -> Arrays.equals(wanted.get(i), path))
@@ -107,12 +105,12 @@ final class IncludeFilter {
                 .orElse(-1);
     }
 
-    /** Whether one of them, by its number, was asked for, or something in it. */
+    /** Whether {@link #includes(byte[])} has matched the include path with this index. */
     boolean isFound(int index) {
         return found.contains(index);
     }
 
-    /** Those of which nothing was asked for so far. */
+    /** Returns the include paths that have not matched so far. */
     List<byte[]> notFound() {
         return IntStream.range(0, wanted.size())
                 .filter(i -> !isFound(i))

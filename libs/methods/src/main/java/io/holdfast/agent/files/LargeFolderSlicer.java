@@ -11,28 +11,28 @@ import java.util.List;
  * boundaries are derived from the names, so a new file changes one slice and the {@link FileCache} stays valid for the others.
  */
 final class LargeFolderSlicer {
-    /** A folder with more names is cut. */
+    /** A folder with more names is sliced. */
     static final int FOLDER_NAMES = 1 << 15;
 
     /** A folder with more names is refused: its slices would take more than a tenth of the default heap. */
     static final int MOST_NAMES = 100_000_000;
 
-    /** What a slice takes in memory until its folder is written. */
+    /** Heap use per slice until its folder is written. */
     static final int SLICE_BYTES = 1000;
 
-    /** Later slices are all full. Only names that were chosen to end slices come so far. */
+    /** After this many slices, the rest are filled completely. Only crafted names reach this limit. */
     static final int MOST_SHORT_SLICES = 1 << 15;
 
     private LargeFolderSlicer() {}
 
-    /** Neighbouring names of a folder; at least one. */
+    /** A non-empty run of a folder's sorted names. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Slice(byte[] firstName, StoredStrings names) {}
 
     /**
-     * Cuts sorted names, and moves them to a file.
+     * Splits sorted names into slices stored in a file.
      *
-     * @param most names in a slice, a power of two; it has an eighth of that on average
+     * @param maxSliceNames a power of two; the average slice has an eighth of it
      */
     static List<Slice> of(Iterator<byte[]> names, int most, ScratchFile file) {
         List<Slice> slices = new ArrayList<>();

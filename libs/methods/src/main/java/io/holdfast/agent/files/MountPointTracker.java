@@ -9,7 +9,6 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * Thread-safe.
  */
 final class MountPointTracker {
-    /** What a backup tells of at most. */
     static final int MOST = 200;
 
     private final byte[] source;
@@ -17,22 +16,18 @@ final class MountPointTracker {
     private final Set<String> now = new ConcurrentSkipListSet<>();
     private final Set<String> missing = new ConcurrentSkipListSet<>();
 
-    /**
-     * @param source the backup's own path
-     * @param before the mount points of the last backup, as {@link #now} told them
-     */
+    /** @param previous the last backup's {@link #mountPoints} */
     MountPointTracker(byte[] source, List<String> before) {
         this.source = source;
         this.before = Set.copyOf(before);
     }
 
     /**
-     * Takes note of a folder.
+     * Records a visited folder.
      *
-     * @param path below the source; empty for itself
-     * @param mounted whether it is a mount point, or on another disk than the folder that it is in
-     * @param empty whether there is nothing in it
-     * @return whether it had a disk with something on it at the last backup, and has none now
+     * @param path below the source; empty for the source itself
+     * @param mounted whether it is a mount point, or on another device than its parent
+     * @return whether it was a non-empty mount point at the last backup and is not now
      */
     boolean look(byte[] path, boolean mounted, boolean empty) {
         boolean full = mounted && !empty;
@@ -49,7 +44,7 @@ final class MountPointTracker {
         return before.contains(text) && missing.add(text);
     }
 
-    /** A path below the source as people know it. */
+    /** Returns the printable absolute form of a path below the source. */
     String absolute(byte[] path) {
         String top = PathBytes.text(source);
         return path.length == 0
@@ -57,12 +52,12 @@ final class MountPointTracker {
                 : (top.endsWith("/") ? top : top + "/") + PathBytes.text(path);
     }
 
-    /** Those that have one, as absolute paths, sorted. */
+    /** Returns the non-empty mount points, as sorted absolute paths. */
     List<String> now() {
         return List.copyOf(now);
     }
 
-    /** Those that had one, and have none now. */
+    /** Returns the last backup's mount points that are now unmounted or empty. */
     List<String> missing() {
         return List.copyOf(missing);
     }

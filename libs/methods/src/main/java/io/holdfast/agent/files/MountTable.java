@@ -48,7 +48,7 @@ final class MountTable {
         return at;
     }
 
-    /** The type of that file system, as {@code ext4}. */
+    /** Returns the type of a path's file system, such as {@code ext4}. */
     String typeOf(Path path) {
         return types.getOrDefault(pointOf(path), "an unknown file system");
     }

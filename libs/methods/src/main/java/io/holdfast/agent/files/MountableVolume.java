@@ -25,16 +25,16 @@ import org.slf4j.LoggerFactory;
  *
  * @param home the agent's folder
  * @param name {@code DEVICE}, {@code HOST} or {@code HOST/DISK}
- * @param what is mounted: a device, or {@code host:/export}
+ * @param device a block device, or {@code host:/export}
  */
 record MountableVolume(Path home, String name, String what, String type, List<String> options) {
-    /** What is mounted in here may be malicious, so no symlink in it is followed. */
+    /** Volumes mounted here may be malicious, so their symlinks are not followed. */
     static final Path MOUNTS = Path.of("/run/holdfast-volumes");
 
     private static final Logger log = LoggerFactory.getLogger(MountableVolume.class);
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
-    /** @throws JobFailed when the file does not list it */
+    /** @throws JobFailed if the {@code volumes} file has no such entry */
     static MountableVolume named(Path home, String name) throws IOException {
         return all(home).stream()
                 .filter(volume -> volume.name().equals(name))
@@ -59,7 +59,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
                 .toList();
     }
 
-    /** Unmounts, and removes the snapshots, that an agent had when it was killed. */
+    /** Removes the mounts and snapshots that a killed agent left behind. */
     static void clearLeftovers(Path home) {
         JobMonitor monitor = new JobMonitor((_, who, what) -> log.info("{}: {}", who, what));
         try {
@@ -75,7 +75,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
         }
     }
 
-    /** The same in every job, so that the agent knows unchanged files again. */
+    /** Stable across jobs, so that the file cache stays valid. */
     Path mountPoint() {
         return MOUNTS.resolve(id());
     }
@@ -86,7 +86,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
                 .toString();
     }
 
-    /** Waits until no other job uses it, in this process or in another of the agent. */
+    /** Waits until no other job, in any of the agent's processes, uses this volume. */
     Lease take(JobMonitor monitor) throws IOException {
         Closeable held =
                 MountPointLocks.take(
@@ -101,14 +101,14 @@ record MountableVolume(Path home, String name, String what, String type, List<St
         }
     }
 
-    /** One job's use of a volume. Closing it undoes all, also after a cancel. */
+    /** One job's exclusive use of a volume. Closing it unmounts the volume and removes the snapshot, even after a cancel. */
     static final class Lease implements AutoCloseable {
         private final MountableVolume volume;
         private final Closeable held;
         private final JobMonitor monitor;
         private final JobMonitor lasting;
 
-        /** Has the place of a snapshot that is still to be removed. */
+        /** Holds the location of a snapshot that still has to be removed. */
         private final Path owed;
 
         private Lease(MountableVolume volume, Closeable held, JobMonitor monitor) {
@@ -119,10 +119,11 @@ record MountableVolume(Path home, String name, String what, String type, List<St
             this.owed = volume.home().resolve("snapshot-of-" + volume.id());
         }
 
-        /** Lets the system that has the volume put a snapshot at a place in it. */
+        /** Asks the volume's host to create a snapshot at a location within the volume. */
         void snap(String place) throws IOException {
             var _ = program("unsnap", place);
-            // Not stopped half-way: only a snapshot that this job has made may be removed.
+            // Not cancellable: the job must know whether it created the snapshot, since it may
+            // remove only its own.
             program("snap", place).run(lasting, InputStream.nullInputStream());
             DurableFile.write(owed, place.getBytes(StandardCharsets.UTF_8));
         }
@@ -162,8 +163,8 @@ record MountableVolume(Path home, String name, String what, String type, List<St
         }
 
         private void clear() throws IOException {
-            // A folder that is no mount point is empty, and goes.
-            // Of a mount that has gone stale, nobody can say that it exists.
+            // An unmounted folder is empty and can be deleted. A stale mount's existence is
+            // unknown, hence notExists.
             if (!Files.notExists(volume.mountPoint()) && !volume.mountPoint().toFile().delete()) {
                 ExternalProgram.of("umount", "--lazy", volume.mountPoint().toString())
                         .silentFor(LIMIT)

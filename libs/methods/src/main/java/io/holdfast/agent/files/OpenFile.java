@@ -13,7 +13,7 @@ import java.util.List;
  * Confined to the opening thread.
  */
 final class OpenFile implements AutoCloseable {
-    /** Files of the kernel say that they are empty, and are not. */
+    /** The read limit for files of size 0, which kernel files report despite having content. */
     private static final long UNSIZED_BYTES = 4 << 20;
 
     private final int fd;
@@ -31,7 +31,7 @@ final class OpenFile implements AutoCloseable {
     /**
      * Opens a file in an open folder.
      *
-     * @throws FileSystemException saying so when it is no file, or no longer there
+     * @throws FileSystemException if it has vanished or is not a regular file
      */
     static OpenFile open(int folder, byte[] name) throws IOException {
         try {
@@ -54,36 +54,33 @@ final class OpenFile implements AutoCloseable {
         }
     }
 
-    /** How it was when it was opened. */
+    /** Returns the file's status at the time it was opened. */
     FileScanner.Stat stat() {
         return stat;
     }
 
-    /** How it is now. */
     FileScanner.Stat statNow() throws Posix.Failure {
         return Posix.fstat(fd, name);
     }
 
-    /** What {@code chattr} sets, and more. */
+    /** Returns the inode flags, including those that {@code chattr} sets. */
     int flags() {
         return Posix.flags(fd, name);
     }
 
-    /** Whether it is known to have no extended attributes. */
     boolean isBare() {
         try {
             return Posix.flistxattr(fd, name).isEmpty();
         } catch (Posix.Failure e) {
-            return false; // they are asked for again, and the failure is told then
+            return false; // the caller then reads them, and reports the failure
         }
     }
 
-    /** Brings it to disk. */
     void sync() throws Posix.Failure {
         Posix.fsync(fd, name);
     }
 
-    /** Where the file had no content; when these are too many, the larger ones. */
+    /** Returns the file's holes; only the largest if there are too many. */
     private List<Hole> findHoles() throws Posix.Failure {
         List<Hole> found = new ArrayList<>();
         long least = 1;
@@ -130,7 +127,7 @@ final class OpenFile implements AutoCloseable {
         return new Data(ranges);
     }
 
-    /** See {@link #data}. */
+    /** Reads the file's data, skipping holes. */
     final class Data extends InputStream {
         private final List<Hole> holes;
         private final long end = stat.size() == 0 ? UNSIZED_BYTES : stat.size();
@@ -141,12 +138,12 @@ final class OpenFile implements AutoCloseable {
             this.holes = holes;
         }
 
-        /** How many bytes there are, unless the file changes. */
+        /** Returns the number of data bytes, assuming that the file does not change. */
         long expected() {
             return end - holes.stream().mapToLong(Hole::length).sum();
         }
 
-        /** How much of the file was read, holes included: all when it ended and did not change. */
+        /** Returns the file offset reached, counting holes. */
         long position() {
             return position;
         }
@@ -178,7 +175,7 @@ final class OpenFile implements AutoCloseable {
             }
             int count = Posix.pread(fd, into, offset, (int) wanted, position, name);
             if (count == 0) {
-                return -1; // it became shorter
+                return -1; // the file has shrunk
             }
             position += count;
             return count;

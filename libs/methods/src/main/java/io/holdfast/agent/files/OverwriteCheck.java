@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class OverwriteCheck {
     private OverwriteCheck() {}
 
-    /** What has this path below the first folder, not following a symlink; null for nothing. */
+    /** Does not follow symlinks. */
     static FileScanner.@Nullable Stat at(FolderHandles folders, byte[] path) throws Posix.Failure {
         try {
             return Posix.stat(
@@ -24,9 +24,9 @@ final class OverwriteCheck {
     }
 
     /**
-     * Whether something stands where a file of a backup would be restored to, and is not to be replaced.
+     * Whether an existing file at the entry's path is to be kept.
      *
-     * @param names gets the file's name, where others may become links to it
+     * @param hardLinks receives the path if other names may be linked to the kept file
      */
     static boolean stays(
             Overwrite how,
@@ -44,7 +44,7 @@ final class OverwriteCheck {
         if (how == Overwrite.CHANGED
                 && backup.hardlink() != 0
                 && names.of(backup.hardlink()) != null) {
-            return false; // it looks the same, and may be no link to the first name any more
+            return false; // it looks unchanged, but may no longer be linked to the first name
         }
         boolean linkable = backup.hardlink() != 0 && isSameToAll(backup, found, owners);
         if ((linkable || how == Overwrite.CHANGED)
@@ -58,7 +58,7 @@ final class OverwriteCheck {
         return true;
     }
 
-    /** Whether, by its attributes alone, {@code found} stays where a file would be restored to. A folder is in its way: that is told. */
+    /** Decides by attributes alone. Returns false for a folder, so that the restore reports the conflict. */
     static boolean stays(Overwrite how, ManifestEntry backup, FileScanner.Stat found)
             throws IOException {
         if (found.type() == ManifestEntry.Type.DIRECTORY) {
@@ -72,7 +72,7 @@ final class OverwriteCheck {
         };
     }
 
-    /** The same, also in whose it is and who may use it: then other names may become links to it. */
+    /** Whether owner, group and mode match as well, so that other names may be linked to the file. */
     private static boolean isSameToAll(
             ManifestEntry backup, FileScanner.Stat found, OwnerMapper owners) throws IOException {
         return isSame(backup, found)
@@ -81,7 +81,7 @@ final class OverwriteCheck {
                 && (found.mode() & 07777) == backup.attributes().mode();
     }
 
-    /** Whether it looks as it was backed up: its kind, its time and, of a file, its size. */
+    /** Compares type, modification time and, for a regular file, size. */
     private static boolean isSame(ManifestEntry backup, FileScanner.Stat found) throws IOException {
         return found.type() == backup.type()
                 && found.modified().equals(backup.attributes().modified())

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * folder removes those older than this agent's start; newer ones belong to a running restore.
  */
 final class PartialFileCleanup {
-    /** In one folder. A killed restore leaves a few; a malicious piece can have millions of such names. */
+    /** A killed restore leaves only a few, but a malicious piece can contain millions of such names. */
     private static final int MOST_AT_ONCE = 10_000;
 
     private static final String BEFORE = ".holdfast-";
@@ -20,7 +20,10 @@ final class PartialFileCleanup {
             Pattern.compile(
                     Pattern.quote(BEFORE) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
 
-    /** Before any restore of this agent, or of its children. Linux says the start to a second, and a supervisor starts an agent at once. */
+    /**
+     * A time before any restore by this agent or its child processes. The margin is needed because Linux reports the start only
+     * to a second, and a supervisor restarts an agent immediately.
+     */
     private static final Optional<Instant> BEGAN =
             ProcessHandle.of(Long.getLong(MethodHost.AGENT_PID, ProcessHandle.current().pid()))
                     .flatMap(agent -> agent.info().startInstant())
@@ -28,30 +31,24 @@ final class PartialFileCleanup {
 
     private PartialFileCleanup() {}
 
-    /** Whether this is such a name. */
     static boolean isOne(byte[] name) {
         return name.length > BEFORE.length()
                 && name[0] == '.'
                 && NAME.matcher(new String(name, StandardCharsets.ISO_8859_1)).matches();
     }
 
-    /** A name for something that is not whole yet. */
     static byte[] name(UUID job, long number) {
         return RestoreFolderManager.utf8(BEFORE + job + "-" + number);
     }
 
-    /**
-     * Removes them from a folder, as far as that is possible.
-     *
-     * @param folder its descriptor
-     */
+    /** Removes stale partial files from a folder, on a best-effort basis. */
     static void remove(int folder, byte[] path) throws Posix.Failure {
         if (BEGAN.isPresent()) {
             remove(folder, path, BEGAN.get(), true);
         }
     }
 
-    /** @param deep whether folders are emptied; there is one in another at most */
+    /** @param recursive whether to empty temporary folders first; they nest at most one level */
     static void remove(int folder, byte[] path, Instant before, boolean deep) throws Posix.Failure {
         for (byte[] name : Posix.some(folder, path, MOST_AT_ONCE, PartialFileCleanup::isOne)) {
             try {
@@ -71,7 +68,7 @@ final class PartialFileCleanup {
                 }
                 Posix.unlinkat(folder, name, isFolder);
             } catch (Posix.Failure e) {
-                // It stays, under a name that says whose it is.
+                // Best effort; the name identifies the leftover as Holdfast's.
             }
         }
     }

@@ -128,7 +128,7 @@ public final class PathBytes {
         return !dots;
     }
 
-    /** A path for people, as {@link PathEscaper#of} spells it. */
+    /** Returns a printable form, escaped by {@link PathEscaper#of}. */
     public static String text(byte[] bytes) {
         return PathEscaper.of(bytes);
     }

@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * The files and folders that a restore has yet to sync to disk. A few files are synced one by one: {@code syncfs} would also wait for all
- * that others have written to that file system, which on a busy server can be gigabytes. For the walking thread alone.
+ * that others have written to that file system, which on a busy server can be gigabytes. Confined to the thread that walks the manifest.
  */
 final class PendingFsyncs {
     private static final int FEW = 32;
@@ -19,10 +19,10 @@ final class PendingFsyncs {
     private final List<TreePath> folders = new ArrayList<>();
     private boolean many;
 
-    /** Notes something below the target; each folder on its way is noted, too. */
+    /** Records a restored entry. The caller also records each of its ancestors. */
     void add(TreePath at, ManifestEntry entry) {
         boolean file = entry.type() == ManifestEntry.Type.FILE;
-        // Links, pipes and devices cannot be opened for it.
+        // Symlinks, pipes and devices cannot be opened for fsync.
         many |=
                 files.size() + folders.size() == FEW
                         || !file && entry.type() != ManifestEntry.Type.DIRECTORY;
@@ -32,9 +32,9 @@ final class PendingFsyncs {
     }
 
     /**
-     * Returns when all that was noted is on disk, and the target itself.
+     * Syncs all recorded entries and the target.
      *
-     * @param isNew whether the target was made, and so perhaps folders above it
+     * @param isNew whether the restore created the target, and so perhaps its ancestors
      */
     void sync(int target, byte[] path, boolean isNew) throws IOException {
         if (many || !syncEach(target, isNew)) {
@@ -42,7 +42,7 @@ final class PendingFsyncs {
         }
     }
 
-    /** False when one of them cannot be opened, or is of a kind that cannot be synced alone. */
+    /** Returns false if an entry cannot be opened or synced individually. */
     private boolean syncEach(int target, boolean isNew) throws IOException {
         try (FolderHandles open = new FolderHandles(target)) {
             for (TreePath at : files) {
@@ -63,7 +63,7 @@ final class PendingFsyncs {
             if (e.isGone() || e.errno() == Posix.EACCES || e.errno() == Posix.EINVAL) {
                 return false;
             }
-            throw e; // the kernel tells only once that a write has failed
+            throw e; // the kernel reports a write error only once
         } catch (FileSystemException e) {
             return false;
         }

@@ -24,15 +24,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Lists what a data piece holds, in order of names, a folder before what is in it. Folders that are
- * too deep to be restored, or whose names are too long, are listed without what is in them; a last entry
- * of the type {@value #CLOSED} then says, as its size, how many there were.
+ * Lists a data piece in name order, each folder before its contents. Folders that are too deep to restore or have invalid names
+ * are listed without contents; a final entry of type {@value #CLOSED} gives their number as its size.
  */
 public final class PieceListingJob {
-    /** The type of the entry that tells of folders which were not looked into. */
+    /** The type of the final entry that counts the folders whose contents were not listed. */
     public static final String CLOSED = "closed";
 
-    /** Of folders that are open at once, one in the other. */
+    /** The heap limit for all nested folders that are open at once. */
     static final long MAX_HELD_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     /** Keyed for this process, so that a server cannot test guesses of a file's content. */
@@ -54,7 +53,6 @@ public final class PieceListingJob {
     public static final class NotFound extends IOException {
         private static final long serialVersionUID = 1;
 
-        /** Of a path as it was asked for. */
         public NotFound(String path) {
             super("The backup holds no path '" + path + "'; list its root to see what it holds");
         }
@@ -62,7 +60,7 @@ public final class PieceListingJob {
 
     /** A folder whose entries are being listed. */
     private record Level(TreePath path, ManifestReader.EntryIterator entries, long heldAbove) {
-        /** What this folder and those above it take now: a large one holds the slice that it has come to. */
+        /** Returns the heap use of this folder and its ancestors. A large folder holds only its current slice. */
         long held() {
             return heldAbove + entries.memory();
         }

@@ -24,12 +24,11 @@ import java.util.function.Predicate;
 
 /**
  * The system calls that the JDK lacks, by {@code java.lang.foreign}: everything relative to an open
- * folder ({@code openat} and its kin, so that nobody can lead a job elsewhere by planting a symlink),
+ * folder ({@code openat} and similar, which prevent symlink attacks),
  * attributes of open files, fifos and devices, holes, flags, {@code syncfs}. Linux on x86-64 and
  * arm64. Thread-safe; no call holds a lock.
  *
- * <p>What changes an open file also takes a descriptor that {@link #O_PATH} opened, which is the only
- * kind that a symlink, a fifo or a device can have without being followed, waited for or started.
+ * <p>The attribute setters also accept an {@link #O_PATH} descriptor, the only way to open a symlink, fifo or device without side effects.
  *
  * <p>Longer than 700 lines because it is one flat list of system calls, each a few lines long, that share one way to
  * link and to read {@code errno}. A reader looks up one call, and needs none of the others.
@@ -179,18 +178,18 @@ final class Posix {
             return errno;
         }
 
-        /** Why, without the call and the path. */
+        /** Returns the error text without the call and the path. */
         String reason() {
             return errno == EACCES ? "permission denied" : Posix.reason(errno);
         }
 
-        /** Nothing is there, or no longer what it was. */
+        /** Whether the path has vanished or changed its type. */
         boolean isGone() {
             return errno == ENOENT || errno == ENOTDIR || errno == ELOOP;
         }
     }
 
-    /** One call; what it answers is negative when it failed. */
+    /** A native call, which returns a negative value on failure. */
     private interface Call {
         long invoke(SyscallBuffer arena, MemorySegment state) throws Throwable;
     }
@@ -199,7 +198,7 @@ final class Posix {
         return call(name, path, SyscallBuffer.begin(), call);
     }
 
-    /** The same, for who has put something into the thread's memory, or will read it afterwards. */
+    /** For callers that fill the buffer before the call or read it afterwards. */
     private static long call(String name, byte[] path, SyscallBuffer arena, Call call)
             throws Failure {
         try {
@@ -236,11 +235,11 @@ final class Posix {
         try {
             closeWritten(fd, HERE);
         } catch (Failure e) {
-            // It is closed all the same.
+            // The descriptor is released regardless.
         }
     }
 
-    /** Closes, and throws what a file system such as NFS tells only now of the writes before. */
+    /** Closes a descriptor and throws any deferred write error, as NFS reports them. */
     static void closeWritten(int fd, byte[] path) throws Failure {
         call("close", path, (arena, state) -> (int) CLOSE.invokeExact(state, fd));
     }
@@ -265,7 +264,7 @@ final class Posix {
         return count;
     }
 
-    /** Writes at most {@code length} bytes at a position, and answers how many. */
+    /** Writes at most {@code length} bytes at a position, and returns the count. */
     static int pwrite(int fd, byte[] from, int offset, int length, long position, byte[] path)
             throws Failure {
         int some = Math.min(length, SyscallBuffer.CONTENT_BYTES);
@@ -281,12 +280,12 @@ final class Posix {
                         });
     }
 
-    /** Where content begins again, from {@code position} on; {@code end} when there is none. */
+    /** Returns the next data offset at or after {@code position}; {@code end} if there is none. */
     static long seekData(int fd, long position, long end, byte[] path) throws Failure {
         return seek(fd, position, end, SEEK_DATA, path);
     }
 
-    /** Where the next hole begins, from {@code position} on; {@code end} when there is none. */
+    /** Returns the next hole's offset at or after {@code position}; {@code end} if there is none. */
     static long seekHole(int fd, long position, long end, byte[] path) throws Failure {
         return seek(fd, position, end, SEEK_HOLE, path);
     }
@@ -310,7 +309,6 @@ final class Posix {
                 (arena, state) -> (long) LSEEK.invokeExact(state, fd, position, whence));
     }
 
-    /** Makes a file as long as that; what it did not have is a hole. */
     static void ftruncate(int fd, long size, byte[] path) throws Failure {
         call("truncate", path, (arena, state) -> (int) FTRUNCATE.invokeExact(state, fd, size));
     }
@@ -336,7 +334,7 @@ final class Posix {
         return names;
     }
 
-    /** The first names that are wanted, of a folder that an attacker may have filled. {@code wanted} must make no system call. */
+    /** Returns up to {@code limit} matching names, so it is safe on a folder of any size. The filter must make no system call. */
     static List<byte[]> some(int folder, byte[] path, int most, Predicate<byte[]> wanted)
             throws Failure {
         List<byte[]> names = new ArrayList<>();
@@ -345,19 +343,17 @@ final class Posix {
         return names;
     }
 
-    /** Whether an open folder holds nothing. */
     static boolean isEmpty(int folder, byte[] path) throws Failure {
         return some(folder, path, 1, _ -> true).isEmpty();
     }
 
-    /** How many names an open folder holds. */
     static long count(int folder, byte[] path) throws Failure {
         long[] names = {0};
         eachName(folder, path, _ -> ++names[0] > 0);
         return names[0];
     }
 
-    /** Gives each name to {@code goesOn} until that is false. It must not call this class. */
+    /** Passes each name to the visitor until it returns false. The visitor must not call this class. */
     static void eachName(int folder, byte[] path, Predicate<byte[]> goesOn) throws Failure {
         seek(folder, 0, SEEK_SET, path);
         SyscallBuffer memory = SyscallBuffer.begin();
@@ -395,17 +391,16 @@ final class Posix {
         return name[0] == '.' && (name.length == 1 || name.length == 2 && name[1] == '.');
     }
 
-    /** Looks at what stands in a folder; at a symlink itself. */
+    /** Does not follow symlinks. */
     static FileScanner.Stat stat(int folder, byte[] name) throws Failure {
         return stat(folder, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, name);
     }
 
-    /** Looks at an open file or folder. */
     static FileScanner.Stat fstat(int fd, byte[] path) throws Failure {
         return stat(fd, HERE, AT_EMPTY_PATH, path);
     }
 
-    /** The struct that tells of the file system of a path. */
+    /** Returns the raw {@code struct statvfs} of a path's file system. */
     static ByteBuffer statvfs(byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STATVFS_BYTES, 8);
@@ -503,7 +498,7 @@ final class Posix {
                 | minor & 0xffL;
     }
 
-    /** What {@code chattr} sets, and more; 0 where the file system cannot tell. */
+    /** Returns the inode flags, including those that {@code chattr} sets; 0 if unavailable. */
     static int flags(int fd, byte[] path) {
         try {
             return ioctl(fd, FS_IOC_GETFLAGS, 0, path);
@@ -530,7 +525,7 @@ final class Posix {
                 (arena, state) -> (int) IOCTL.invokeExact(state, fd, request, argument));
     }
 
-    /** A request whose argument points to one number; answers that number afterwards. */
+    /** Runs an ioctl whose argument points to an int, and returns that int's new value. */
     private static int ioctl(int fd, long request, int number, byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment argument = memory.allocateFrom(JAVA_LONG, Integer.toUnsignedLong(number));
@@ -589,7 +584,7 @@ final class Posix {
                         (int) MKNODAT.invokeExact(state, folder, text(arena, name), mode, device));
     }
 
-    /** Moves; an existing file is replaced at once. */
+    /** Atomically replaces an existing file. */
     static void renameat(int fromFolder, byte[] from, int toFolder, byte[] to) throws Failure {
         call(
                 "rename",
@@ -605,7 +600,7 @@ final class Posix {
     }
 
     /**
-     * Moves, unless something stands there: then it fails with {@link #EEXIST}.
+     * Fails with {@link #EEXIST} if the destination exists.
      *
      * @param directory whether a folder is moved
      */
@@ -657,7 +652,6 @@ final class Posix {
                                         directory ? AT_REMOVEDIR : 0));
     }
 
-    /** Changes the owner of what is open. */
     static void fchown(int fd, int uid, int gid, byte[] path) throws Failure {
         call(
                 "chown",
@@ -668,7 +662,7 @@ final class Posix {
                                         state, fd, text(arena, HERE), uid, gid, AT_EMPTY_PATH));
     }
 
-    /** Changes the permissions of what is open; a symlink has none. */
+    /** Not for symlinks, which have no permissions. */
     static void fchmod(int fd, int mode, byte[] path) throws Failure {
         call(
                 "chmod",
@@ -681,7 +675,7 @@ final class Posix {
                 });
     }
 
-    /** Sets the time of change of what is open, and the time of access to the same. */
+    /** Sets both the modification and the access time. */
     static void futimens(int fd, Timestamp modified, byte[] path) throws Failure {
         call(
                 "utimens",
@@ -697,7 +691,7 @@ final class Posix {
                 });
     }
 
-    /** Sets an extended attribute of what is open; each char of the name is a byte. */
+    /** Each char of the name is one byte. */
     static void fsetxattr(int fd, String name, byte[] value, byte[] path) throws Failure {
         call(
                 "setxattr " + name,
@@ -715,7 +709,7 @@ final class Posix {
                 });
     }
 
-    /** Removes an extended attribute of an open file or folder; none is fine. */
+    /** Does nothing if the attribute is absent. */
     static void fremovexattr(int fd, String name, byte[] path) throws Failure {
         try {
             call(
@@ -733,7 +727,7 @@ final class Posix {
     /**
      * Names of a file's extended attributes, each byte one char; empty where there are none.
      *
-     * @param path of which the last name is not followed; see {@link #below}
+     * @param path not followed if it is a symlink; see {@link #below}
      */
     static List<String> llistxattr(byte[] path) throws Failure {
         return listxattr(
@@ -742,7 +736,6 @@ final class Posix {
                         (long) LLISTXATTR.invokeExact(state, text(arena, path), list, room));
     }
 
-    /** The same of an open file. */
     static List<String> flistxattr(int fd, byte[] path) throws Failure {
         return listxattr(
                 path,
@@ -787,7 +780,7 @@ final class Posix {
                                         room));
     }
 
-    /** A call that fills a buffer, or says that it has not room enough. */
+    /** A call that fills a buffer, or fails with ERANGE if it is too small. */
     private interface Filling {
         long invoke(SyscallBuffer arena, MemorySegment state, MemorySegment buffer, long room)
                 throws Throwable;
@@ -814,7 +807,6 @@ final class Posix {
         }
     }
 
-    /** Where a symlink points, exactly. */
     static byte[] readlinkat(int folder, byte[] name) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment target = memory.allocate(4096);
@@ -830,17 +822,14 @@ final class Posix {
         return target.asSlice(0, size).toArray(JAVA_BYTE);
     }
 
-    /** Brings one open file, or folder, to disk. */
     static void fsync(int fd, byte[] path) throws Failure {
         call("fsync", path, (arena, state) -> (int) FSYNC.invokeExact(state, fd));
     }
 
-    /** Brings to disk all that was written to the file system of an open file. */
     static void syncfs(int fd, byte[] path) throws Failure {
         call("syncfs", path, (arena, state) -> (int) SYNCFS.invokeExact(state, fd));
     }
 
-    /** The user as whom this process makes files. */
     static int user() {
         try (Arena arena = Arena.ofConfined()) {
             return (int) GETEUID.invokeExact(arena.allocate(STATE));
@@ -849,14 +838,13 @@ final class Posix {
         }
     }
 
-    /** True when this process may give files away and make devices. */
     static boolean isRoot() {
         return user() == 0;
     }
 
     /**
-     * The path of what stands in an open folder, for calls that know paths alone. However deep the
-     * folder is, and whatever is renamed above it, the path is short and leads there.
+     * Returns a {@code /proc/self/fd} path to a folder's entry, for calls that take no descriptor. It stays short and valid
+     * regardless of depth and renames.
      *
      * @param name empty for the folder itself
      */
@@ -897,7 +885,7 @@ final class Posix {
         return segment;
     }
 
-    /** Two {@code struct timespec}: access, change. */
+    /** Two {@code struct timespec}: access and modification time. */
     private static MemorySegment times(SyscallBuffer arena, Timestamp time) {
         MemorySegment times = arena.allocate(JAVA_LONG, 4);
         for (int i = 0; i < 4; i += 2) {

@@ -15,7 +15,7 @@ public record PrivilegedFileCounts(long programs, long devices) {
     static final int SET_UID_OR_GID = 06000;
     static final String CAPABILITIES = "security.capability";
 
-    /** These, and {@code entry} if it is such a thing. */
+    /** Returns the counts with {@code entry} added, if it is privileged. */
     PrivilegedFileCounts with(ManifestEntry entry) {
         return switch (entry.type()) {
             case FILE ->
@@ -30,7 +30,7 @@ public record PrivilegedFileCounts(long programs, long devices) {
                 || file.attributes().xattrs().containsKey(CAPABILITIES);
     }
 
-    /** What an operator is told of a piece that the client's own keys do not open; empty when there is nothing. */
+    /** Returns the operator's notice for an untrusted piece; empty if both counts are zero. */
     String caution() {
         if (equals(NONE)) {
             return "";

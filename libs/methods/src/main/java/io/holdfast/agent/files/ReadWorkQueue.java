@@ -27,7 +27,7 @@ final class ReadWorkQueue {
 
     private record Batch(List<FileToRead> files) {}
 
-    /** What one thread does with the tasks that it takes. */
+    /** Processes tasks on one thread. */
     interface Worker {
         void folder(FolderInProgress folder) throws IOException;
 
@@ -57,7 +57,7 @@ final class ReadWorkQueue {
         }
     }
 
-    /** Lets all workers go: the tree is read. */
+    /** Stops all workers once the tree is read. */
     void end() {
         synchronized (lists) {
             ended = true;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Without staging, a file's owner could modify it before it gets its setuid bit or capabilities, a fifo could be swapped for a
  * symlink before it gets its mode, and a default ACL could widen permissions. A folder that only this process can enter and that
  * has no default ACL prevents all this. Folders created by the restore are private until finished. Existing ones get a staging
- * folder ("workshop") of mode 0700, from which complete files are moved into place.
+ * folder of mode 0700, from which complete files are moved into place.
  */
 final class RestoreFolderManager extends FolderHandles {
     private static final int OTHERS = 0077;
@@ -27,24 +27,20 @@ final class RestoreFolderManager extends FolderHandles {
     private byte @Nullable [] parent;
     private @Nullable StagingFolder workshop;
 
-    /**
-     * Below {@code target}.
-     *
-     * @param temporaryNames gives another name with every call
-     */
+    /** @param temporaryNames supplies a new name on every call */
     RestoreFolderManager(int target, Supplier<byte[]> temporaryNames) {
         super(target);
         this.temporaryNames = temporaryNames;
     }
 
     /**
-     * Opens the target folder step by step, following only {@link SymlinkPolicy} that no other user can have put there.
+     * Opens the target folder one component at a time, following only symlinks that {@link SymlinkPolicy} trusts.
      *
      * @param path absolute
-     * @param makes whether missing folders are created; else that fails with ENOENT
-     * @param route records where the path leads, also when its end is missing
-     * @return its descriptor; the caller closes it
-     * @throws JobFailed when somebody else's symlink is on the way
+     * @param create whether to create missing folders instead of failing with ENOENT
+     * @param trace records the resolved path, even if its end is missing
+     * @return a descriptor, which the caller closes
+     * @throws JobFailed if the path contains an untrusted symlink
      */
     static int openTarget(byte[] path, boolean makes, TargetSymlinkTrace route) throws IOException {
         SafePathResolver walk = new SafePathResolver(path);
@@ -102,7 +98,7 @@ final class RestoreFolderManager extends FolderHandles {
         }
     }
 
-    /** Puts the names of a path before those that are there. */
+    /** Pushes a path's components onto the front of the deque, keeping their order. */
     static void addNames(Deque<byte[]> names, byte[] path) {
         int to = path.length;
         for (int i = path.length - 1; i >= -1; i--) {
@@ -115,23 +111,22 @@ final class RestoreFolderManager extends FolderHandles {
         }
     }
 
-    /** A folder of our own in one that others may enter; {@code parent} is a descriptor of that. */
+    /** A private folder inside one that others may enter, with a descriptor for each. */
     @SuppressWarnings("ArrayRecordComponent")
     private record StagingFolder(int parent, byte[] name, int folder) {}
 
     /**
-     * Where something new is made: under this name in this open folder, which stay as they are until
-     * a place for an entry of another folder is asked for.
+     * The open folder and name under which to create an entry. Valid until a place in another folder is requested.
      *
-     * @param moves whether it has to be moved to its own name when it is whole
+     * @param needsMove whether the entry must be moved to its final name when complete
      */
     @SuppressWarnings("ArrayRecordComponent")
     record Place(int folder, byte[] name, boolean moves) {}
 
     /**
-     * A place to make {@code path}.
+     * Returns where to create {@code path}.
      *
-     * @param replaces whether something may stand there, which stays until the new one is whole
+     * @param replace whether a file may exist there, which must stay until the new one is complete
      */
     Place place(byte[] path, boolean replaces) throws Posix.Failure {
         byte[] wanted = parent(path);
@@ -153,9 +148,9 @@ final class RestoreFolderManager extends FolderHandles {
     }
 
     /**
-     * Gives what was made its name.
+     * Moves a staged entry to its final name.
      *
-     * @param replaces whether it takes the place of what stands there; else that is an error
+     * @param replace whether to replace an existing entry instead of failing
      */
     void publish(Place place, byte[] path, boolean replaces, boolean directory)
             throws Posix.Failure {
@@ -169,16 +164,16 @@ final class RestoreFolderManager extends FolderHandles {
         }
     }
 
-    /** Removes what was made and gets no name, as far as that is possible. */
+    /** Removes a staged entry, on a best-effort basis. */
     static void discard(Place place, boolean directory) {
         try {
             Posix.unlinkat(place.folder(), place.name(), directory);
         } catch (Posix.Failure e) {
-            // What went wrong before is told, and names the folder.
+            // The caller reports the original failure.
         }
     }
 
-    /** Nobody but this user may enter, and new entries inherit no rights. */
+    /** Whether only this user can enter the folder, and it has no default ACL. */
     private boolean isOurs(int folder) throws Posix.Failure {
         FileScanner.Stat stat = Posix.fstat(folder, HERE);
         if (stat.uid() != user || (stat.mode() & OTHERS) != 0) {
@@ -223,7 +218,7 @@ final class RestoreFolderManager extends FolderHandles {
             try {
                 Posix.unlinkat(ours.parent(), ours.name(), true);
             } catch (Posix.Failure e) {
-                // Renamed by somebody, or it holds what could not be removed, which was told.
+                // It was renamed, or holds a leftover that was already reported.
             }
             Posix.close(ours.parent());
         }
@@ -246,14 +241,12 @@ final class RestoreFolderManager extends FolderHandles {
         return new byte[0];
     }
 
-    /** The last name of a relative path. */
     static byte[] last(byte[] relative) {
         byte[] parent = parent(relative);
         return Arrays.copyOfRange(
                 relative, parent.length == 0 ? 0 : parent.length + 1, relative.length);
     }
 
-    /** Bytes of a text, as UTF-8. */
     static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }

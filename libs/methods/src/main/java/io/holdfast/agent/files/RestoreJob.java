@@ -27,27 +27,25 @@ import java.util.UUID;
  * folder that was swapped meanwhile gets no attributes. {@code chattr} flags are set last.
  *
  * <p>A file with a chunk that is missing or damaged is named as an error; what came before that
- * chunk is kept as {@code NAME.holdfast-damaged}, and never under the file's own name. The other
- * files go on, and the job fails at the end. What replaces a file is written beside it, and takes its
- * place when it is whole.
+ * chunk is kept as {@code NAME.holdfast-damaged}, and never under the file's own name. The other files continue, and the job fails at the end. An existing file is replaced only once the new one is complete.
  *
- * <p>Holes are holes again, and so are whole chunks of zeros. When {@link #run} returns, everything is on disk
- * ({@link PendingFsyncs}). Owners and devices need root; otherwise one warning is logged. Owners go by name ({@link OwnerMapper}).
+ * <p>Holes and all-zero chunks are restored as holes. When {@link #run} returns, everything is on disk
+ * ({@link PendingFsyncs}). Owners and devices need root; otherwise one warning is logged. Owners are mapped by name ({@link OwnerMapper}).
  */
 public final class RestoreJob {
-    /** Twice as deep as a path can lead that Linux takes at once; only a made-up piece is deeper. */
+    /** Twice the depth that fits in PATH_MAX; only a crafted piece is deeper. */
     static final int MAX_DEPTH = 4096;
 
-    /** Kilobytes of folders, hard links and flags, of which the first two take about one each, after which what is complete gets finished, and is forgotten. */
+    /** Completed folders, pending hard links (about 1 KB each) and deferred flags are finalized and released at this total. */
     static final int SETTLE_AFTER = 5_000;
 
     /**
-     * Folders that were made and wait to be filled, in kilobytes: three eighths of the memory, beside {@link HardLinkIndex}.
-     * One of them takes about one; attributes can make it thousands.
+     * The limit for created folders that wait to be filled: three eighths of the heap, leaving space for {@link HardLinkIndex}.
+     * A folder takes about 1 KB, or megabytes with attributes.
      */
     static final long MAX_WAITING = (Runtime.getRuntime().maxMemory() >> 13) * 3;
 
-    /** When the subfolders that were met in one folder take so many kilobytes, they are filled before its further entries are read. */
+    /** Once a folder's pending subfolders reach this size, they are filled before more of its entries are read. */
     static final int SUBFOLDERS_AT_ONCE = 4096;
 
     private final Spec spec;
@@ -65,7 +63,7 @@ public final class RestoreJob {
      * @param target absolute path, as bytes; made when it is missing
      * @param from path below the piece's root: names in the target count from there; empty for the root
      * @param include paths below the piece's root; empty for everything
-     * @param overwrite what becomes of what the target holds
+     * @param overwrite how existing files are treated
      * @param numericOwners whether users and groups keep the numbers of the backup, whatever their names
      * @param unprivileged whether files lose set-uid, set-gid and capabilities, and no device is made
      * @param foreign whether another machine has made the piece, or a client that was revoked since
@@ -84,12 +82,11 @@ public final class RestoreJob {
             boolean unprivileged,
             boolean foreign,
             int workers) {
-        /** Copies the list. */
         public Spec {
             include = List.copyOf(include);
         }
 
-        /** A restore whose paths count from the piece's root, and whose owners go by name. */
+        /** Restores from the piece's root and maps owners by name. */
         public Spec(
                 UUID job,
                 UUID piece,
@@ -114,11 +111,11 @@ public final class RestoreJob {
     }
 
     /**
-     * What was done.
+     * The result of a restore.
      *
-     * @param kept files that were there, and stay as they are
-     * @param errors files that are not restored, or not whole: each has its log line
-     * @param detour a sentence that says where symlinks have led the target; empty without any
+     * @param kept existing files that were left unchanged
+     * @param errors files that were not restored completely; each is logged
+     * @param symlinkNotice a sentence with the target's real path if symlinks led there; otherwise empty
      */
     public record Result(
             long files,
@@ -130,7 +127,7 @@ public final class RestoreJob {
             PrivilegedFileCounts privileged,
             String detour) {}
 
-    /** A job that has not begun; its time to the first byte counts from here. */
+    /** The time to first byte is measured from this call. */
     public RestoreJob(Spec spec, PieceKey key, JobStorage storage, JobMonitor monitor) {
         this.spec = spec;
         this.key = key;
@@ -139,7 +136,7 @@ public final class RestoreJob {
         this.state = new SharedRestoreContext(spec, monitor);
     }
 
-    /** What an entry takes in memory, at least one. */
+    /** Returns an entry's heap use, at least 1 KB. */
     static int kilobytes(ManifestEntry entry) {
         return (int) (entry.memory() >> 10);
     }
@@ -173,7 +170,7 @@ public final class RestoreJob {
             int fd = openTarget();
             try {
                 if (!route.detour().isEmpty()) {
-                    // A restore that breaks off has no result to say it in.
+                    // Logged now, because a failed restore has no result to report it in.
                     monitor.info(spec.target(), route.detour());
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
@@ -205,7 +202,6 @@ public final class RestoreJob {
         }
     }
 
-    /** What is said of a target that cannot be opened. */
     static JobFailed unusable(Spec spec, Posix.Failure e) {
         String why =
                 switch (e.errno()) {
@@ -219,7 +215,7 @@ public final class RestoreJob {
         return JobFailed.refusal("Target " + PathBytes.text(spec.target()) + why);
     }
 
-    /** The name that a piece of a single file gets below the target: its own. */
+    /** Returns the name under which a single-file piece is restored. */
     static byte[] nameOfSingle(PieceReader piece) {
         byte[] name =
                 RestoreFolderManager.last(
@@ -227,12 +223,15 @@ public final class RestoreJob {
         return PathBytes.isSafeName(name) ? name : RestoreFolderManager.utf8("restored");
     }
 
-    /** Whether a piece may bring a name. No backup holds that of an unfinished file: the next one would count as half restored. */
+    /**
+     * Also rejects temporary names in another machine's piece: no valid backup has them, and the next backup would count as
+     * half restored.
+     */
     static boolean admits(byte[] name, Spec spec) {
         return PathBytes.isSafeName(name) && !(spec.foreign() && PartialFileCleanup.isOne(name));
     }
 
-    /** Whether the target holds nothing that a restore has to respect, not even its own attributes. */
+    /** Whether the target has nothing to preserve, not even its own attributes. */
     private boolean isBlank(int target) throws IOException {
         return spec.overwrite() == Overwrite.REFUSE
                 ? route.isNew()

@@ -33,14 +33,13 @@ public final class RestorePreview {
     private long bytes;
 
     /**
-     * What would be done.
+     * The predicted result of the restore.
      *
-     * @param created files that are not there
-     * @param replaced files that would be replaced
-     * @param kept files that would stay as they are
-     * @param bytes of the first two, as the backup has them, without holes
-     * @param errors paths that could not be looked at, or are not in the piece
-     * @param detour a sentence that says where symlinks have led the target; empty without any
+     * @param created files that do not exist yet
+     * @param kept files that would be left unchanged
+     * @param bytes the data of created and replaced files, without holes
+     * @param errors paths that could not be checked, or are not in the piece
+     * @param symlinkNotice a sentence with the target's real path if symlinks led there; otherwise empty
      */
     public record Result(
             long created,
@@ -50,7 +49,6 @@ public final class RestorePreview {
             int errors,
             PrivilegedFileCounts privileged,
             String detour) {
-        /** For display. */
         public String text() {
             return String.format(
                     Locale.ROOT,
@@ -64,7 +62,6 @@ public final class RestorePreview {
         }
     }
 
-    /** For a restore that is not begun. */
     public RestorePreview(
             RestoreJob.Spec spec, PieceKey key, JobStorage storage, JobMonitor monitor) {
         this.spec = spec;
@@ -74,7 +71,7 @@ public final class RestorePreview {
         this.owners = new OwnerMapper(spec.numericOwners(), monitor);
     }
 
-    /** @param rest its entries that are left, if it was begun */
+    /** @param rest the folder's remaining entries; null if it has not been started */
     private record Folder(
             TreePath at,
             ManifestEntry entry,
@@ -90,10 +87,10 @@ public final class RestorePreview {
     }
 
     /**
-     * Looks.
+     * Compares the piece with the target.
      *
-     * @throws JobFailed when the restore would be refused
-     * @throws java.util.concurrent.CancellationException when the monitor was cancelled
+     * @throws JobFailed if the restore would be refused
+     * @throws java.util.concurrent.CancellationException if the job was cancelled
      */
     public Result run() throws IOException {
         monitor.session(storage);
@@ -128,7 +125,7 @@ public final class RestorePreview {
                 created, replaced, kept, bytes, monitor.errors(), privileged, route.detour());
     }
 
-    /** -1 when it is not there. */
+    /** Returns -1 if the target does not exist. */
     private int openTarget() throws IOException {
         try {
             return RestoreFolderManager.openTarget(spec.target(), false, route);
@@ -226,7 +223,7 @@ public final class RestorePreview {
         return found != null;
     }
 
-    /** @param there null where its folder is not */
+    /** @param targetFolders null if the file's parent folder does not exist */
     private void file(
             TreePath at,
             ManifestEntry entry,

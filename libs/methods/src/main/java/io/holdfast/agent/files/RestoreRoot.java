@@ -14,14 +14,15 @@ import java.util.List;
 /**
  * The entry of a piece at which a restore begins, and the paths wanted below it.
  *
- * @param top stands for the target
+ * @param top the entry that corresponds to the target folder
  */
 record RestoreRoot(ManifestEntry top, IncludeFilter include) {
-    /** @throws JobFailed when the piece does not have the place, or what is wanted lies elsewhere */
+    /** @throws JobFailed if the piece lacks the starting path, or an include path is outside it */
     static RestoreRoot of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
         if (root.type() == ManifestEntry.Type.SYMLINK) {
-            // In the place of the source, it would choose what the next backup reads.
+            // Restored in place of the source, the symlink would control what the next backup
+            // reads.
             throw new JobFailed(
                     "The backup is one symlink, which no valid backup is: its client may be compromised. Nothing was restored");
         }
@@ -48,8 +49,8 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
     }
 
     /**
-     * The piece's several sources, from where the restore begins; none where that is in one of them. The storage has held the piece
-     * to this list, and not its tree: a malicious backup of {@code /home} and {@code /srv} may have an {@code /etc}, too.
+     * Returns the piece's sources relative to the restore root; none if the root is inside a source. The storage validates this
+     * list but not the tree, so a malicious backup of {@code /home} and {@code /srv} may also contain {@code /etc}.
      */
     private static List<String> sources(PieceReader piece, RestoreJob.Spec spec) {
         CatalogRecord record = piece.header().record();
@@ -69,7 +70,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         return normal(record.root() + "/" + spec.from());
     }
 
-    /** None where it has one source alone. */
+    /** Returns an empty list for a piece with a single source. */
     static List<String> allSources(CatalogRecord record) {
         return record.optional()
                 .getOrDefault(CatalogRecord.SOURCES, "")
@@ -82,7 +83,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         return path.substring(above.length()).replaceFirst("^/", "");
     }
 
-    /** Without slashes that say nothing. */
+    /** Removes repeated and trailing slashes. */
     static String normal(String path) {
         return path.replaceAll("/+", "/").replaceFirst("(?<=.)/$", "");
     }

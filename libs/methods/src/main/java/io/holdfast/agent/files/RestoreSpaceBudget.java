@@ -9,21 +9,25 @@ import java.nio.file.Path;
 /**
  * The space that a file system can spare for an owner's copy or another client's backup; negative below its reserve.
  *
- * @param bytes all that is free but two gigabytes; of a small disk but a tenth, and of a large one a hundredth
- * @param inodes likewise, but a hundred thousand; 0 where the file system counts none
+ * @param bytes free bytes minus a reserve of 2 GB, clamped to between 1% and 10% of the disk
+ * @param inodes likewise, with a reserve of 100,000; 0 where the file system counts none
  */
 public record RestoreSpaceBudget(long bytes, long inodes) {
     private static final long RESERVE_BYTES = 2_000_000_000L;
     private static final long RESERVE_INODES = 100_000;
 
-    // Places in a struct statvfs of 64 bits.
+    // Field offsets in the 64-bit struct statvfs.
     private static final int BLOCK_BYTES = 8;
     private static final int ALL_BLOCKS = 16;
     private static final int FREE_BLOCKS = 32;
     private static final int ALL_INODES = 40;
     private static final int FREE_INODES = 56;
 
-    /** Of the one that a folder is on, now. @throws IOException when the folder is not there */
+    /**
+     * Returns the current budget of a folder's file system.
+     *
+     * @throws IOException if the folder does not exist
+     */
     public static RestoreSpaceBudget at(Path folder) throws IOException {
         ByteBuffer stat = Posix.statvfs(PathBytes.of(folder));
         long block = stat.getLong(BLOCK_BYTES);
@@ -39,12 +43,12 @@ public record RestoreSpaceBudget(long bytes, long inodes) {
         return all <= 0 ? 0 : free - Math.max(all / 100, Math.min(reserve, all / 10));
     }
 
-    /** Lets a restore leave the reserve of the disk that an absolute path is on, or would be made on. */
+    /** Stops a restore before it uses the reserve of the target's disk. The target need not exist yet. */
     public static void keep(String target, JobMonitor monitor) {
         monitor.allowRoom(Long.MAX_VALUE, watch(PathBytes.path(RestoreFolderManager.utf8(target))));
     }
 
-    /** Says when the reserve of that disk is about to be used. */
+    /** Returns a check for whether a write would use the reserve of the target's disk. */
     public static JobMonitor.Disk watch(Path target) {
         return coming -> {
             Path there = target;

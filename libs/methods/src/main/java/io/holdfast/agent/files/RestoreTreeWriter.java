@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Walks the manifest of a piece from the top, and builds its tree in a restore's target. The walk makes folders and
- * special files itself, gives plain files to a {@link RestoreWriteQueue}, and further names to {@link HardLinkRestorer}. Folders get
+ * special files itself, gives plain files to a {@link RestoreWriteQueue}, and hard links to {@link HardLinkRestorer}. Folders get
  * their attributes last, deepest first. Used once, by one thread.
  */
 final class RestoreTreeWriter {
@@ -43,10 +43,10 @@ final class RestoreTreeWriter {
     private final HardLinkIndex firstNames = new HardLinkIndex();
     private final SourceAncestorPaths places;
 
-    /** Whether the target itself stays as it is. */
+    /** Whether the target folder keeps its own attributes. */
     private final boolean keepsTop;
 
-    /** Whether folders that were there do, too. */
+    /** Whether existing folders keep their attributes. */
     private final boolean keepsFolders;
 
     private final List<Made> complete = new ArrayList<>();
@@ -55,10 +55,10 @@ final class RestoreTreeWriter {
     private long completeKilobytes;
 
     /**
-     * A file or folder that stands in the target.
+     * A folder in the target.
      *
-     * @param found how it was when it was made, or found: to know it again
-     * @param existed whether it was there before
+     * @param stat its status when created or found, to detect replacement
+     * @param existed whether it existed before the restore
      */
     private record Made(TreePath at, ManifestEntry entry, FileScanner.Stat found, boolean existed) {
         int kilobytes() {
@@ -70,16 +70,16 @@ final class RestoreTreeWriter {
         }
     }
 
-    /** A folder whose files are in progress, and the folders in it that were made last; some are done. */
+    /** A folder being restored, with its current batch of subfolders. */
     private static final class Level {
         private final Made folder;
         private final List<Made> below = new ArrayList<>();
         private int done;
 
-        /** The entries that wait until {@link #below} is done; null when there are none. */
+        /** The entries to read after {@link #subfolders} are done; null if there are none. */
         private ManifestReader.@Nullable EntryIterator rest;
 
-        /** What both take in memory. */
+        /** The heap use of the subfolders and remaining entries. */
         private long kilobytes;
 
         Level(Made folder) {
@@ -88,9 +88,9 @@ final class RestoreTreeWriter {
     }
 
     /**
-     * @param target descriptor of the target; the caller closes it
-     * @param blank whether the target may take the attributes of a chosen folder: it is new, or it is empty and the
-     *     order says what to overwrite
+     * @param targetFd closed by the caller
+     * @param blank whether the target may take the restored folder's attributes: it is new, or it is empty and an overwrite
+     *     mode is set
      */
     RestoreTreeWriter(
             SharedRestoreContext state,
@@ -135,9 +135,9 @@ final class RestoreTreeWriter {
     }
 
     /**
-     * Restores what is wanted of {@code top}, which stands for the target.
+     * Restores the included parts of {@code top} into the target.
      *
-     * @return what of it gives rights
+     * @return the counts of privileged files
      */
     PrivilegedFileCounts run(ManifestEntry top) throws IOException {
         queue.startWorkers();
@@ -166,8 +166,8 @@ final class RestoreTreeWriter {
     }
 
     /**
-     * Finishes the folders that are complete, and forgets them. Ends the workers for that: no file may be in progress, and their
-     * workshops change the times of folders.
+     * Finalizes and releases the completed folders. Stops the workers first: no file may be in progress, and their staging
+     * folders change folder times.
      */
     private void settle() throws IOException {
         queue.endWorkers();
@@ -176,7 +176,6 @@ final class RestoreTreeWriter {
         finishFolders();
     }
 
-    /** A piece of a single file: below the target, under its own name. */
     private void single(ManifestEntry top) throws IOException {
         byte[] path = RestoreJob.nameOfSingle(piece);
         if (include.wants(path)) {
@@ -184,7 +183,7 @@ final class RestoreTreeWriter {
         }
     }
 
-    /** Files before folders, unless these are very many, and each folder with all that is in it before the next. */
+    /** Walks depth first, with a folder's files before its subfolders unless there are very many of those. */
     private void tree(Made top) throws IOException {
         Deque<Level> levels = new ArrayDeque<>();
         levels.push(advance(new Level(top)));
@@ -225,7 +224,7 @@ final class RestoreTreeWriter {
         }
     }
 
-    /** Takes up the next files of a folder, and makes the next folders in it. */
+    /** Queues a folder's next files and creates its next batch of subfolders. */
     private Level advance(Level level) throws IOException {
         Made folder = level.folder;
         byte[] path = folder.path();
@@ -278,7 +277,7 @@ final class RestoreTreeWriter {
                                 "makes backups with --exclude-caches leave out all of this folder, also what was in it before. Remove it if that is wrong");
                     }
                     other(at, entry);
-                    settleWhatIsMuch(); // one folder may hold millions of names of one file
+                    settleWhatIsMuch(); // one folder may hold millions of hard links
                 }
             }
         } catch (UncheckedIOException e) {
@@ -298,7 +297,7 @@ final class RestoreTreeWriter {
         try {
             PartialFileCleanup.remove(folders.open(path), path);
         } catch (Posix.Failure e) {
-            // Somebody has moved the folder: each thing that is to be in it says so.
+            // The folder was moved; each of its entries will report the error.
         }
     }
 
@@ -359,10 +358,10 @@ final class RestoreTreeWriter {
 
     private void other(TreePath at, ManifestEntry entry) throws IOException {
         if (entry.type() == ManifestEntry.Type.SOCKET) {
-            // Not made, and so no first name: a hard link would get whatever stands there.
+            // Sockets are not restored, so they must not become hard link targets.
             return;
         }
-        // Also what stays: a restore that was killed may have written it a moment ago.
+        // Sync kept files, too: a killed restore may have just written them.
         state.unsynced().add(at, entry);
         try {
             if (spec.overwrite() != Overwrite.REFUSE
@@ -448,8 +447,8 @@ final class RestoreTreeWriter {
                                 : folder.existed() && (keepsFolders || !include.wants(path));
                 if (!stays && state.isSame(path, folder.found(), Posix.fstat(fd, path))) {
                     attributes.set(fd, path, folder.entry(), folder.existed());
-                    // Others may be restored above these sources, so that must not become
-                    // immutable.
+                    // Ancestors of the sources must not become immutable, since other restores may
+                    // write there.
                     if (!spec.foreign() || include.isInBounds(path)) {
                         flags.setFirst(fd, path, folder.entry());
                         flags.setLater(folder.at(), folder.entry(), folder.found());

@@ -39,12 +39,12 @@ import java.util.function.Consumer;
 public final class RestoreVerifier {
     private static final String OTHER_CONTENT = "differs from the backup";
 
-    /** What a {@link Part} takes in memory beside its path, and what all of them may. */
+    /** The heap use of a {@link Part}, excluding its path. */
     private static final int PART_BYTES = 256;
 
     private static final int MOST_LATER_BYTES = 2 << 20;
 
-    /** Files with hard links that are remembered, in 50 bytes each. Any other is compared under each of its names. */
+    /** Each tracked inode takes 50 bytes. Beyond this limit, a hard-linked file is compared under each name. */
     private static final int MOST_INODES = 500_000;
 
     private static final byte[] HERE = {};
@@ -57,11 +57,7 @@ public final class RestoreVerifier {
     private final Set<Integer> inodes = new HashSet<>();
     private long chunks;
 
-    /**
-     * A check.
-     *
-     * @param problems told each difference, by path
-     */
+    /** @param problems receives each difference, with its path */
     public RestoreVerifier(
             ClientKeys keys, JobStorage storage, JobMonitor monitor, Consumer<String> problems) {
         this(keys, header -> header.open(keys), storage, monitor, problems);
@@ -100,7 +96,7 @@ public final class RestoreVerifier {
     }
 
     /**
-     * Compares.
+     * Compares the restored tree with the piece.
      *
      * @param target what {@link RestoreJob} restored the whole piece into
      * @return chunks whose bytes are those of the manifest
@@ -144,7 +140,7 @@ public final class RestoreVerifier {
         private final Chunker chunker;
         private final ChunkSealer sealer;
 
-        /** Files that share a chunk, as those of a {@link SmallFileBundler}. Many chunks are fetched at once: each question for content waits. */
+        /** Files that may share a chunk, as in a bundle. Their chunks are fetched in batches to save round trips. */
         private final Map<Reference, List<Part>> later = new LinkedHashMap<>();
 
         private long laterBytes;
@@ -183,7 +179,7 @@ public final class RestoreVerifier {
             }
         }
 
-        /** With a stack of its own: a restore makes more levels than a thread's has room for. */
+        /** Uses an explicit stack, because a restored tree can be deep enough to overflow the thread's. */
         void folder(ManifestEntry top, byte[] path) throws IOException {
             Deque<Open> open = new ArrayDeque<>();
             enter(top, path, 0, open);
@@ -200,7 +196,7 @@ public final class RestoreVerifier {
                 }
                 ManifestEntry child = at.children.next();
                 if (isSpecial(child) && !exists(at.path, child.name())) {
-                    continue; // the restore has told why a device is not made
+                    continue; // the restore has already logged why it skipped this special file
                 }
                 at.expected++;
                 if (child.type() == ManifestEntry.Type.DIRECTORY) {
@@ -213,7 +209,6 @@ public final class RestoreVerifier {
             }
         }
 
-        /** @param heldAbove bytes of memory that the folders above it take */
         private void enter(ManifestEntry entry, byte[] path, long heldAbove, Deque<Open> open)
                 throws IOException {
             monitor.checkCancelled();
@@ -272,7 +267,7 @@ public final class RestoreVerifier {
             }
         }
 
-        /** @return true also where it is compared {@link #later} */
+        /** @return true also if the comparison is deferred */
         private boolean sameContent(ManifestEntry entry, OpenFile file, byte[] path)
                 throws IOException {
             if (entry.dataBytes() == 0) {
@@ -291,7 +286,8 @@ public final class RestoreVerifier {
                         compareLater(entry, file, path);
                         return true;
                     }
-                    // Another version of zstd may have sealed it: then only the bytes tell.
+                    // Another zstd version may have compressed the chunk, so compare the plain
+                    // bytes.
                     byte[] plain = piece.chunk(wanted);
                     if (!Arrays.equals(
                             plain,
@@ -348,7 +344,7 @@ public final class RestoreVerifier {
         }
     }
 
-    /** A restored file that is to be a part of a chunk. */
+    /** A restored file whose content must match a range of a chunk. */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     private record Part(byte[] path, int offset, int length, ChunkId hash) {
         boolean isIn(byte[] chunk) {

@@ -20,8 +20,8 @@ final class RestoreWriteQueue {
     private static final long BATCH_BYTES = 16L << 20;
 
     /**
-     * Memory of the files of a batch; without attributes and holes, a file takes one. A batch of tiny files thus holds whole folders,
-     * and the workers do not wait for the kernel's lock of the same one.
+     * The heap limit for a batch's entries, at about 1 KB per plain file. Batches of tiny files thus span whole folders, so
+     * workers do not contend for a directory lock.
      */
     private static final int BATCH_KILOBYTES = 2048;
 
@@ -53,8 +53,8 @@ final class RestoreWriteQueue {
     }
 
     /**
-     * @param workers how many threads to start, asked each time
-     * @param writers makes a writer for the thread that asks
+     * @param workerCount queried on each start
+     * @param writerFactory creates a writer for the calling thread
      */
     RestoreWriteQueue(
             SharedRestoreContext state, IntSupplier workers, Supplier<FileContentWriter> writers) {
@@ -75,7 +75,7 @@ final class RestoreWriteQueue {
         }
     }
 
-    /** Waits until all batches that were handed over are written, and throws the first failure of the restore. */
+    /** Waits until all submitted batches are written, and throws the restore's first failure. */
     void endWorkers() throws IOException {
         for (int i = 0; i < threads.size(); i++) {
             offer(Batch.END);
@@ -100,11 +100,11 @@ final class RestoreWriteQueue {
         gatheredBytes += file.entry().dataBytes();
         gatheredKilobytes += RestoreJob.kilobytes(file.entry());
         if (!state.hasWritten()) {
-            hand(); // the first bytes soon
+            hand(); // minimizes the time to first byte
         }
     }
 
-    /** Hands the gathered files to the threads; waits while these are behind. */
+    /** Submits the current batch, blocking while the queue is full. */
     void hand() {
         if (!gathered.isEmpty()) {
             offer(new Batch(gathered));

@@ -5,11 +5,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Resolves an absolute path name by name through descriptors, so that no folder can be swapped for a symlink meanwhile. Its user
- * decides which symlinks it follows. Not thread-safe.
+ * Resolves an absolute path name by name through descriptors, so that no folder can be swapped for a symlink meanwhile. The caller decides which symlinks to follow. Not thread-safe.
  */
 final class SafePathResolver implements AutoCloseable {
-    /** On one path, as in Linux. */
+    /** The same limit per path as in Linux. */
     private static final int MOST_LINKS = 40;
 
     private static final byte[] ROOT = {'/'};
@@ -24,40 +23,36 @@ final class SafePathResolver implements AutoCloseable {
         RestoreFolderManager.addNames(names, path);
     }
 
-    /** The names that are still to be gone; its user takes out each. */
+    /** Returns the unresolved components. The caller removes each as it proceeds. */
     Deque<byte[]> names() {
         return names;
     }
 
-    /** The descriptor of where it stands. */
     int folder() {
         return folder;
     }
 
-    /** Of where it stands. */
     Stat stat() throws Posix.Failure {
         return Posix.fstat(folder, HERE);
     }
 
-    /** Notes the next entry, and answers whether no other user can have changed the way up to it. */
+    /** Records the next entry, and returns whether the path up to it is safe from changes by other users. */
     boolean isGuardedTo(Stat entry) throws Posix.Failure {
         guarded &= SymlinkPolicy.isGuarded(stat(), entry);
         return guarded;
     }
 
-    /** Whether it has followed as many symlinks as a path may have. */
     boolean isEndless() {
         return links == MOST_LINKS;
     }
 
-    /** Goes into a folder. */
     void enter(byte[] name) throws Posix.Failure {
         int next = Posix.openat(folder, name, SymlinkPolicy.STEP, 0);
         Posix.close(folder);
         folder = next;
     }
 
-    /** Puts what a symlink says before the other names. Answers whether that begins at the root, where it then stands. */
+    /** Prepends a symlink's target to the remaining components. Returns whether it is absolute, which restarts at the root. */
     boolean follow(byte[] name) throws Posix.Failure {
         links++;
         byte[] leadsTo = Posix.readlinkat(folder, name);
@@ -70,7 +65,7 @@ final class SafePathResolver implements AutoCloseable {
         return absolute;
     }
 
-    /** Opens where it stands; the caller closes that. */
+    /** Opens the current folder; the caller closes the descriptor. */
     int open(int flags) throws Posix.Failure {
         return Posix.openat(folder, RestoreFolderManager.utf8("."), flags, 0);
     }

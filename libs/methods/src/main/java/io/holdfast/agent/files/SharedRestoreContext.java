@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The state shared by a restore's threads: the order, the first failure, and the failed files. Thread-safe. */
 final class SharedRestoreContext {
-    /** Inodes of several names that could not be restored, which is remembered of each. */
+    /** Bounds the memory for tracking failed hard-linked files; beyond it the restore fails. */
     private static final int MAX_FAILED = 100_000;
 
     private final RestoreJob.Spec spec;
@@ -40,12 +40,12 @@ final class SharedRestoreContext {
         return monitor;
     }
 
-    /** For the walking thread alone. */
+    /** Confined to the thread that walks the manifest. */
     PendingFsyncs unsynced() {
         return unsynced;
     }
 
-    /** Ends the whole restore; the first failure counts. */
+    /** Aborts the restore. Only the first failure is kept. */
     void fail(Throwable e) {
         failure.compareAndSet(null, e);
     }
@@ -59,7 +59,7 @@ final class SharedRestoreContext {
         JobThreadJoiner.rethrow(failure.get());
     }
 
-    /** Ends the caller when the restore was cancelled, or has failed. */
+    /** Throws if the restore was cancelled or has failed. */
     void checkRunning() {
         monitor.checkCancelled();
         if (failure.get() != null) {
@@ -67,7 +67,7 @@ final class SharedRestoreContext {
         }
     }
 
-    /** Notes that a file was not restored, so that no hard link is made to what stands in its place. */
+    /** Records that a file was not restored, so that nothing is hard-linked to whatever is at its path. */
     void failed(ManifestEntry entry) {
         if (entry.hardlink() != 0
                 && failedInodes.add(entry.hardlink())
@@ -81,12 +81,10 @@ final class SharedRestoreContext {
         }
     }
 
-    /** Whether the file with this number of a hard link was not restored. */
     boolean isLost(int inode) {
         return failedInodes.contains(inode);
     }
 
-    /** A new name for something that is not whole yet. */
     byte[] temporaryName() {
         return PartialFileCleanup.name(spec.job(), temporaryNumber.incrementAndGet());
     }
@@ -103,7 +101,6 @@ final class SharedRestoreContext {
         return same;
     }
 
-    /** Notes that content was written; the first time counts. */
     void wrote() {
         if (firstByteNanos.get() < 0) {
             firstByteNanos.compareAndSet(-1, System.nanoTime() - startNanos);

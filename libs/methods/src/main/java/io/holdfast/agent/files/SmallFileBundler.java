@@ -31,16 +31,16 @@ public final class SmallFileBundler {
      * @param total plain bytes of the chunk
      */
     public record Place(int offset, int total) {
-        /** Of a file that is in no bundle. */
+        /** Marks a file that is not bundled. */
         public static final Place NONE = new Place(0, 0);
     }
 
-    /** Whether a file belongs into a bundle. One with several names does not: any folder may be the first to read it. */
+    /** Hard-linked files are not bundled, because any of their folders may read them first. */
     static boolean takes(FileScanner.Stat file) {
         return file.size() > 0 && file.size() <= FILE_BYTES && file.links() <= 1;
     }
 
-    /** Whether the bundle ends before this file, which is the next by name that a bundle {@link #takes}. */
+    /** Whether the current bundle ends before this file, the next bundleable one in name order. */
     boolean endsBefore(FileToRead next) {
         return !files.isEmpty()
                 && (files.size() == MOST_FILES
@@ -59,7 +59,7 @@ public final class SmallFileBundler {
         return ended;
     }
 
-    /** Whether these files, in this order, are all that their chunks hold: a whole bundle, or one file that is in none. */
+    /** Whether these files, in this order, form exactly one complete bundle or one unbundled file. */
     static boolean isWhole(List<FileCache.Known> files) {
         FileCache.Known first = files.getFirst();
         if (first.place().total() == 0) {

@@ -24,9 +24,9 @@ public final class SnapshotMethod implements Method {
     private final InstantSource clock;
 
     /**
-     * The method of one agent. Removes the snapshots that the agent had when it was killed.
+     * Removes the snapshots that a killed agent left behind.
      *
-     * @param notes a folder of its own, which need not exist
+     * @param journalFolder a dedicated folder, which need not exist
      */
     public SnapshotMethod(FilesMethod files, Path notes, InstantSource clock) throws IOException {
         this.files = files;
@@ -73,7 +73,7 @@ public final class SnapshotMethod implements Method {
         private final ClientKeys keys;
         private @Nullable Taken taken;
 
-        /** @param clock stands at the time before the first snapshot */
+        /** @param clock fixed at the time just before the first snapshot */
         private record Taken(Path source, SnapshotView moment, InstantSource clock) {}
 
         Reading(BackupJob.Spec spec, ClientKeys keys) {

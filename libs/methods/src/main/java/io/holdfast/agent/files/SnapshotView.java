@@ -14,11 +14,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * A point-in-time view of a source, assembled from snapshots. Thread-safe.
  *
  * <p>A snapshot holds one subvolume. Where another subvolume is nested, or a file system is mounted, it has a folder
- * without that content. At such a <em>joint</em> a reader is led into another snapshot, or else into the live tree. All
+ * without that content. At such a <em>joint</em> the reader is redirected into another snapshot, or else into the live tree. All
  * paths are those below the source, so neither the piece nor the job's log shows where the snapshots are.
  */
 final class SnapshotView implements AutoCloseable {
-    /** No snapshots: everything is read as it is. */
+    /** A view without snapshots, which reads the live tree. */
     static final SnapshotView NONE = new SnapshotView(-1, new byte[0]);
 
     private static final byte[] TOP = {};
@@ -29,7 +29,7 @@ final class SnapshotView implements AutoCloseable {
     private final byte[] file;
     private final Map<ByteBuffer, Joint> joints = new ConcurrentHashMap<>();
 
-    /** For the device number of each snapshot, that of its subvolume. */
+    /** Maps each snapshot's device number to that of its live subvolume. */
     private final Map<Long, Long> origins = new ConcurrentHashMap<>();
 
     private final Set<Long> readOnly = ConcurrentHashMap.newKeySet();
@@ -37,45 +37,43 @@ final class SnapshotView implements AutoCloseable {
     private sealed interface Joint {}
 
     /**
-     * Goes on in a snapshot.
+     * A joint that continues in a snapshot.
      *
-     * @param folder open
+     * @param folder an open descriptor
      * @param mounted whether the live folder is a mount point
      */
     private record Held(int folder, boolean mounted) implements Joint {}
 
-    /** Goes on in the live tree. */
+    /** A joint that continues in the live tree. */
     private record Live(String why) implements Joint {}
 
     /**
-     * A moment without joints yet.
-     *
-     * @param live the open source, or the folder of the one file that is the source; it is closed with this
-     * @param file the name of that file; else empty
+     * @param liveFd the open source folder, or the parent of a single-file source; closed with this view
+     * @param singleFileName the name of a single-file source; otherwise empty
      */
     SnapshotView(int live, byte[] file) {
         this.live = live;
         this.file = file;
     }
 
-    /** Leads a path to an open folder of a snapshot, which is closed with this. */
+    /** Redirects a path to an open snapshot folder, which is closed with this view. */
     void hold(byte[] path, FileScanner.Stat liveFolder, int folder) throws Posix.Failure {
         joints.put(ByteBuffer.wrap(path), new Held(folder, liveFolder.mountRoot()));
         origins.put(Posix.fstat(folder, path).device(), liveFolder.device());
     }
 
-    /** Leads a path into the live tree, and notes why it has no snapshot. */
+    /** Redirects a path to the live tree, recording why it has no snapshot. */
     void leave(byte[] path, String why) {
         joints.put(ByteBuffer.wrap(path), new Live(why));
     }
 
-    /** Leads a path into a live subvolume that nobody can change. */
+    /** Redirects a path to a live subvolume that is read-only and so needs no snapshot. */
     void trust(byte[] path, FileScanner.Stat liveFolder) {
         leave(path, "");
         readOnly.add(liveFolder.device());
     }
 
-    /** Whether what is on this live device is read as it was at the moment. */
+    /** Whether this live device is read from a snapshot or is read-only. */
     boolean holds(long device) {
         return origins.containsValue(device) || readOnly.contains(device);
     }
@@ -94,7 +92,7 @@ final class SnapshotView implements AutoCloseable {
                 : SymlinkPolicy.openReal(folder, flags);
     }
 
-    /** Whether the folder at this path is not the one that its parent has under its name. */
+    /** Whether this path is redirected to a snapshot or to the live tree. */
     boolean isJoint(byte[] path) {
         return !joints.isEmpty() && joints.containsKey(ByteBuffer.wrap(path));
     }
@@ -112,7 +110,7 @@ final class SnapshotView implements AutoCloseable {
         };
     }
 
-    /** Opens a folder of the live tree, through no symlink; the caller closes it. */
+    /** Opens a folder of the live tree without following symlinks; the caller closes it. */
     int openLive(byte[] path) throws Posix.Failure {
         try (FolderHandles folders = new FolderHandles(live)) {
             return Posix.openat(
@@ -120,7 +118,7 @@ final class SnapshotView implements AutoCloseable {
         }
     }
 
-    /** Looks at something in the live tree, through no symlink. */
+    /** Does not follow symlinks. */
     FileScanner.Stat statLive(byte[] path) throws Posix.Failure {
         try (FolderHandles folders = new FolderHandles(live)) {
             return Posix.stat(folders.open(RestoreFolderManager.parent(path)), name(path));
@@ -132,10 +130,9 @@ final class SnapshotView implements AutoCloseable {
     }
 
     /**
-     * What stands at a path.
+     * Returns a path's status in this view, following any joint.
      *
-     * @param parent the folder that it is in
-     * @param found what that folder has under its name
+     * @param found the status of the entry as its parent folder lists it
      */
     FileScanner.Stat stat(byte[] path, FileScanner.Stat parent, FileScanner.Stat found)
             throws IOException {
@@ -163,7 +160,7 @@ final class SnapshotView implements AutoCloseable {
         }
     }
 
-    /** Warns when a reader comes to a file system or subvolume that has something in it, and does not hold still. */
+    /** Warns when the reader enters a non-empty, writable file system or subvolume that has no snapshot. */
     void entered(FolderInProgress folder, byte[] path, JobMonitor monitor) {
         long device = folder.stat.device();
         if (this == NONE

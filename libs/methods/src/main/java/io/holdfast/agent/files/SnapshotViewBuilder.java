@@ -21,7 +21,7 @@ import java.util.TreeSet;
  * read live, with a warning. Used once, by one thread.
  */
 final class SnapshotViewBuilder {
-    /** Subvolumes and mounts that are looked at, besides the sources: any user can make subvolumes. */
+    /** Limits the subvolumes and mounts examined besides the sources, because any user can create subvolumes. */
     static final int MOST = 500;
 
     private static final byte[] TOP = {};
@@ -33,17 +33,15 @@ final class SnapshotViewBuilder {
     private final IncludeFilter sources;
     private final MountTable mounts;
 
-    /** The folder from which paths count, without symlinks. */
+    /** The real path of the folder that all paths are relative to. */
     private final Path base;
 
     private final List<byte[]> named;
     private final SnapshotView view;
     private final NavigableSet<byte[]> ahead = new TreeSet<>(Arrays::compareUnsigned);
 
-    /** The devices that the sources are on, each with one of its sources. */
     private final Map<Long, byte[]> homes = new HashMap<>();
 
-    /** The open snapshot of each live device. */
     private final Map<Long, Integer> taken = new HashMap<>();
 
     private int looked;
@@ -68,10 +66,10 @@ final class SnapshotViewBuilder {
     }
 
     /**
-     * Takes the snapshots. However this ends, the caller has {@code snapshots} remove them.
+     * Takes the snapshots. The caller must remove them through {@code snapshots}, even on failure.
      *
-     * @param source the real path of what is backed up
-     * @throws JobFailed when a source can have none
+     * @param source the source's real path
+     * @throws JobFailed if a source cannot be snapshotted
      */
     static SnapshotView take(
             BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, JobMonitor monitor)
@@ -116,7 +114,7 @@ final class SnapshotViewBuilder {
                 "is read from " + taken.size() + (taken.size() == 1 ? " snapshot" : " snapshots"));
     }
 
-    /** Notes what a source is on, and the folders on the way to it: each may be a subvolume. */
+    /** Records a source's device, and queues its ancestors, each of which may be a subvolume. */
     private void findHome(byte[] source) throws IOException {
         FileScanner.Stat stat;
         try {
@@ -156,7 +154,7 @@ final class SnapshotViewBuilder {
         return sources.wants(path);
     }
 
-    /** Makes a joint of a folder on btrfs, if a subvolume or a mount begins there. */
+    /** Adds a folder to the view if a btrfs subvolume or mount begins there. */
     private void look(byte[] path) throws IOException {
         if (path.length > 0 && !sources.leadsTo(path) && ++looked > MOST) {
             view.leave(path, "the source has more than " + MOST + " subvolumes and mounts");
@@ -166,7 +164,7 @@ final class SnapshotViewBuilder {
         try {
             folder = view.openLive(path);
         } catch (Posix.Failure e) {
-            return; // no folder; or the reader says what is wrong with it
+            return; // not a folder, or the reader will report the error
         }
         try {
             FileScanner.Stat stat = Posix.fstat(folder, path);
@@ -197,7 +195,7 @@ final class SnapshotViewBuilder {
         }
     }
 
-    /** Leads a path into the snapshot of its subvolume, whose top may be above it. */
+    /** Redirects a path into the snapshot of its subvolume, whose root may be an ancestor. */
     private void join(byte[] path, FileScanner.Stat live) throws IOException {
         Path mount = mounts.pointOf(absolute(path));
         List<byte[]> steps = new ArrayList<>();

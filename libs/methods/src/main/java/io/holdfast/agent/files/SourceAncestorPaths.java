@@ -11,11 +11,10 @@ import java.util.Optional;
  * The target-relative paths of the sources in another machine's piece, and their ancestors. A link restored there would control
  * what the next backup reads.
  *
- * @param root at and above it, the piece may have only folders
- * @param several one of these may be a file, so only symlinks are barred at and above them
+ * @param root the piece's root; only folders are allowed at and above it
+ * @param several the sources, which may be files, so only symlinks are refused at and above them
  */
 record SourceAncestorPaths(List<byte[]> root, List<byte[]> several) {
-    /** Why a link is refused where {@link #barsLink} holds. */
     static final String REDIRECTS =
             "a link in the place of a source, which no valid backup contains: its client may be compromised";
 
@@ -38,7 +37,7 @@ record SourceAncestorPaths(List<byte[]> root, List<byte[]> several) {
                 .toList();
     }
 
-    /** Why something that is no folder may not stand at a path; empty when it may. */
+    /** Returns why a non-folder entry is refused at this path; empty if it is allowed. */
     Optional<String> refusal(byte[] path, ManifestEntry entry) {
         if (leadsTo(root, path)) {
             return Optional.of("it would replace its own parent folder");
@@ -47,7 +46,7 @@ record SourceAncestorPaths(List<byte[]> root, List<byte[]> several) {
                 .filter(_ -> entry.type() == ManifestEntry.Type.SYMLINK && barsLink(path));
     }
 
-    /** Whether no symlink may stand at a path, also not by a further name of one. */
+    /** Whether a symlink, or a hard link to one, is refused at this path. */
     boolean barsLink(byte[] path) {
         return leadsTo(several, path);
     }

@@ -14,13 +14,13 @@ final class SourceFileCounts {
     private final Set<Integer> empty = ConcurrentHashMap.newKeySet();
     private final Set<Integer> withoutData = ConcurrentHashMap.newKeySet();
 
-    /** @param count of the sources; 0 for a backup of one whole folder */
+    /** @param count the number of sources; 0 for a backup of one whole folder */
     SourceFileCounts(IncludeFilter sources, int count) {
         this.sources = sources;
         this.files = Stream.generate(LongAdder::new).limit(count).toList();
     }
 
-    /** The number of the source that an entry of a folder is, or is in; -1 above them. */
+    /** Returns the index of the source that is or contains the entry; -1 for an ancestor of the sources. */
     int sourceOf(FolderInProgress folder, byte[] name) {
         return folder.source >= 0 || files.isEmpty()
                 ? folder.source
@@ -34,12 +34,11 @@ final class SourceFileCounts {
         }
     }
 
-    /** The source with this path is an empty folder. */
     void empty(byte[] path) {
         empty.add(sources.indexOf(path));
     }
 
-    /** The source with this path is a symlink, device, pipe or socket: its data is not in the backup. */
+    /** Marks a source as a symlink, device, pipe or socket, whose data is not backed up. */
     void withoutData(byte[] path) {
         withoutData.add(sources.indexOf(path));
     }

@@ -19,12 +19,11 @@ final class SymlinkPolicy {
     private static final int STICKY = 01000;
     private static final int OTHERS_WRITE = 0022;
 
-    /** How a folder on the way is opened. */
     static final int STEP = Posix.O_DIRECTORY | Posix.O_NOFOLLOW | Posix.O_PATH;
 
     private SymlinkPolicy() {}
 
-    /** Whether it is root's, or this process' own user's. */
+    /** Whether the file belongs to root or to this process's user. */
     static boolean isOurs(Stat file) {
         return file.uid() == 0 || file.uid() == Posix.user();
     }
@@ -45,11 +44,11 @@ final class SymlinkPolicy {
     }
 
     /**
-     * The path of a source without any symlink. One that another user may have put on the way must lead to what is that user's
-     * own, as {@code current -> releases/5} does.
+     * Resolves a source's symlinks. A link that another user may have placed must lead to that user's own files, as {@code
+     * current -> releases/5} does.
      *
-     * @param named absolute
-     * @throws JobFailed when it leads anywhere else
+     * @param source an absolute path
+     * @throws JobFailed if such a link leads anywhere else
      */
     static Path realSource(Path named, FileScanner scanner) throws IOException {
         List<UntrustedLink> doubts = new ArrayList<>();
@@ -105,7 +104,7 @@ final class SymlinkPolicy {
         return at;
     }
 
-    /** By the path itself: where a folder is moved during a walk, {@code ..} leads the walk elsewhere. */
+    /** Resolves the path again from the root: if a folder moved during the walk, {@code ..} would have led elsewhere. */
     private static Stat stat(FileScanner scanner, Path real) throws IOException {
         Path above = real.getParent();
         try {
@@ -125,10 +124,10 @@ final class SymlinkPolicy {
     }
 
     /**
-     * Opens a folder by a path that had no symlink, and fails where it has one by now.
+     * Opens a folder by its real path, failing if a component has since become a symlink.
      *
      * @param real absolute
-     * @return its descriptor; the caller closes it
+     * @return a descriptor, which the caller closes
      */
     static int openReal(byte[] real, int flags) throws Posix.Failure {
         try (SafePathResolver walk = new SafePathResolver(real)) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A thread's reusable native memory for the arguments of system calls. A file takes about eight calls, and to
- * get and free memory for each would cost more than the kernel does. What it hands out is not zeroed, and holds until the
+ * get and free memory for each would cost more than the kernel does. Segments are not zeroed, and are valid until the
  * thread's next {@link #begin}.
  */
 final class SyscallBuffer implements SegmentAllocator {
@@ -29,7 +29,7 @@ final class SyscallBuffer implements SegmentAllocator {
 
     private SyscallBuffer() {}
 
-    /** This thread's, all of it free again. */
+    /** Resets and returns this thread's buffer. */
     static SyscallBuffer begin() {
         SyscallBuffer own = OWN.get();
         own.used = 0;
@@ -41,7 +41,7 @@ final class SyscallBuffer implements SegmentAllocator {
         return state;
     }
 
-    /** Room for {@link #CONTENT_BYTES}. */
+    /** Returns the I/O buffer of {@link #CONTENT_BYTES}. */
     MemorySegment content() {
         if (content == null) {
             content = Arena.ofAuto().allocate(CONTENT_BYTES, 4096);
@@ -50,8 +50,8 @@ final class SyscallBuffer implements SegmentAllocator {
     }
 
     /**
-     * The first bytes of what the kernel has written, until the next copy. A look into native memory costs many times
-     * one into an array before the optimising compiler has come to it, and an unchanged backup is over by then.
+     * Copies a segment's first bytes to a heap buffer, valid until the next copy. Native memory access is far slower until the
+     * JIT compiles it, and a backup without changes ends before then.
      */
     ByteBuffer copyOf(MemorySegment written, int bytes) {
         if (copy.capacity() < bytes) {

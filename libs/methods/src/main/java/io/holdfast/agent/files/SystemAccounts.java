@@ -11,19 +11,19 @@ import java.util.OptionalInt;
 
 /**
  * The users and groups of this system, as the C library finds them: in {@code /etc}, or in a directory service. The
- * JDK can look a name up, but does not tell its number. Thread-safe.
+ * JDK can look a name up, but does not expose its id. Thread-safe.
  */
 final class SystemAccounts {
     static final SystemAccounts USERS = new SystemAccounts("user", "getpwnam_r");
     static final SystemAccounts GROUPS = new SystemAccounts("group", "getgrnam_r");
 
-    /** Room for a {@code struct passwd} or a {@code struct group}. */
+    /** Large enough for a {@code struct passwd} or a {@code struct group}. */
     private static final int ENTRY_BYTES = 64;
 
-    /** Both structs have their number after two pointers. */
+    /** In both structs, the id follows two pointers. */
     private static final int NUMBER_AT = 16;
 
-    /** A group comes with the names of all its members. */
+    /** Large, because a group's entry lists all its members. */
     private static final long MOST_TEXT_BYTES = 16 << 20;
 
     private final String kind;
@@ -43,10 +43,10 @@ final class SystemAccounts {
     }
 
     /**
-     * The number of a name; empty when this system has no such name.
+     * Returns the uid or gid of a name; empty if it is unknown.
      *
-     * @param name without a zero character
-     * @throws Posix.Failure when the system cannot tell
+     * @param name must not contain NUL
+     * @throws Posix.Failure if the lookup fails
      */
     OptionalInt number(String name) throws Posix.Failure {
         for (long bytes = 4096; ; bytes *= 4) {

@@ -24,7 +24,7 @@ final class TargetSymlinkTrace {
         try {
             Posix.close(RestoreFolderManager.openTarget(target, false, route));
         } catch (Posix.Failure e) {
-            // What is missing is made later, and what else is wrong told then.
+            // The restore creates missing folders later, and reports any other error.
         }
         if (route.linked) {
             throw JobFailed.refusal(
@@ -34,7 +34,7 @@ final class TargetSymlinkTrace {
         }
     }
 
-    /** Where a path leads that has no symlink on its way. */
+    /** Normalizes a path lexically, assuming that it contains no symlinks. */
     static String direct(byte[] path) {
         Deque<byte[]> steps = new ArrayDeque<>();
         RestoreFolderManager.addNames(steps, path);
@@ -65,12 +65,12 @@ final class TargetSymlinkTrace {
         }
     }
 
-    /** Whether it has led into a {@link MountableVolume}. */
+    /** Whether the path resolved so far is inside a {@link MountableVolume}. */
     boolean isInVolume() {
         return place().startsWith(MountableVolume.MOUNTS + "/");
     }
 
-    /** Notes whether the folder of the newest step had to be made. */
+    /** Records whether the most recent folder had to be created. */
     void made(boolean missing) {
         made = missing;
     }
@@ -80,7 +80,7 @@ final class TargetSymlinkTrace {
         return made;
     }
 
-    /** A sentence that names the real place; empty when no symlink was on the way. */
+    /** Returns a sentence with the target's real path; empty if no symlink was followed. */
     String detour() {
         return linked ? "The target leads through a symlink, and is really '" + place() + "'" : "";
     }

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
  * bytes, the paths of 4,000 nested folders could take a gigabyte. Immutable; compared by identity.
  */
 final class TreePath {
-    /** The folder itself. */
+    /** The empty path. */
     static final TreePath TOP = new TreePath(null, new byte[0], 0, 0);
 
-    /** Of it and the array of its name. */
+    /** The heap overhead of an instance and its name array. */
     private static final int OBJECT_BYTES = 56;
 
     private final @Nullable TreePath folder;
@@ -25,13 +25,12 @@ final class TreePath {
         this.depth = depth;
     }
 
-    /** What has this name in this folder. */
     TreePath child(byte[] child) {
         int joined = Math.addExact(length == 0 ? 0 : length + 1, child.length);
         return new TreePath(this, child, joined, depth + 1);
     }
 
-    /** About how many bytes it takes, with the folders above it that are not above {@code other}, too. */
+    /** Estimates the heap use of this path, excluding ancestors that it shares with {@code other}. */
     long memoryBeside(TreePath other) {
         long bytes = 0;
         TreePath beside = other;
@@ -52,7 +51,6 @@ final class TreePath {
         return name;
     }
 
-    /** How many names it has. */
     int depth() {
         return depth;
     }

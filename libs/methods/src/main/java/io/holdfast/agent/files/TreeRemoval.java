@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Removes a tree that a restore has made, whatever its piece held: folders that nobody may read, files that {@code chattr} has made
- * immutable, paths that are longer than Linux takes at once. Every step goes from the descriptor of an open folder, and follows no
- * link. What stands more than {@value #LEVELS} folders deep is moved up first; nothing else is, since that needs room on the disk.
- * Not thread-safe.
+ * Removes a restored tree, including unreadable folders, immutable files and paths longer than PATH_MAX. Works by folder
+ * descriptors and follows no symlinks. Folders deeper than {@link #MAX_DEPTH} are first moved to the top; nothing else is
+ * moved, since that needs free space. Not thread-safe.
  */
 public final class TreeRemoval {
     /** The number of names that each level holds in memory, however large the folder is. */
@@ -33,7 +32,7 @@ public final class TreeRemoval {
     }
 
     /**
-     * Removes it; nothing happens when it is not there.
+     * Removes the tree if it exists.
      *
      * @param tree absolute, and not the root
      */
@@ -122,7 +121,7 @@ public final class TreeRemoval {
         } else if (level < LEVELS) {
             removeFolder(folder, name, level + 1);
         } else {
-            Posix.close(enter(folder, name)); // an immutable one cannot be moved
+            Posix.close(enter(folder, name)); // an immutable folder cannot be moved
             byte[] next = (mark + "-" + ++moved).getBytes(StandardCharsets.US_ASCII);
             Posix.moveNew(folder, name, top, next, true);
         }
@@ -132,7 +131,7 @@ public final class TreeRemoval {
         return Posix.some(folder, path, NAMES_AT_ONCE, _ -> true);
     }
 
-    /** Opens a folder in which everything can be changed from now on. */
+    /** Opens a folder and makes it writable. */
     private static int enter(int parent, byte[] name) throws Posix.Failure {
         int flags = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
         int folder;

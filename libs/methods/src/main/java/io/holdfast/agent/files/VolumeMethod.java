@@ -46,7 +46,7 @@ public final class VolumeMethod implements Method {
         this.home = home;
     }
 
-    /** The method {@code files}, as an agent makes the class of its package. */
+    /** Creates the method {@code files}. The agent calls this when it loads the method from a package. */
     public VolumeMethod(MethodHost host) {
         FilesMethod own =
                 new FilesMethod(
@@ -59,7 +59,7 @@ public final class VolumeMethod implements Method {
         this.home = host.dataDir();
     }
 
-    /** Undoes, in the background, what an agent that was killed has left of its volumes. */
+    /** Removes, in the background, the mounts and snapshots that a killed agent left behind. */
     public static void clearLeftovers(Path home) {
         if (Files.exists(home.resolve("volumes"))) {
             Thread.ofVirtual().name("volumes").start(() -> MountableVolume.clearLeftovers(home));
@@ -146,7 +146,7 @@ public final class VolumeMethod implements Method {
                                         !(p instanceof Param.KeyValue(String key, _))
                                                 || KEYS.contains(key));
         String location = identifier.location();
-        // The place of a snapshot is an argument of a program.
+        // A snapshot's location becomes a program argument.
         if (!known
                 || !location.matches(snaps() ? "(/[\\w.@+-]+)+" : "/[^\\x00]*")
                 || (location + "/").contains("/../")) {
@@ -164,7 +164,7 @@ public final class VolumeMethod implements Method {
         return param instanceof Param.KeyValue(String key, _) && key.equals("IP");
     }
 
-    /** The same files, where this agent has them while the volume is mounted. */
+    /** Rewrites an identifier to point below the volume's mount point. */
     private static Identifier mounted(
             Identifier identifier, MountableVolume volume, Parameters ofFiles) {
         return new Identifier(
@@ -227,7 +227,7 @@ public final class VolumeMethod implements Method {
                                     backup.epoch(),
                                     backup.order()))
                     .run(storage, monitor)
-                    .clearMounted() // these are places of this agent, and of no source
+                    .clearMounted() // these paths are below the agent's mount point, not the source
                     .clearHalfRestored();
         }
 
