@@ -4,20 +4,18 @@ import java.io.PrintStream;
 import java.util.ServiceLoader;
 
 /**
- * The agent as a program: {@code java -Xmx256m -jar holdfast-agent.jar --config agent.json}. It prints
- * one line when it is ready, on standard output; logs go to standard error. Exit code 1 when it
- * could not start, 2 for wrong arguments or a configuration that cannot be used, as of {@code holdfast
- * server}; SIGTERM ends it in order, and the JVM then answers 143.
+ * The agent's entry point: {@code java -Xmx256m -jar holdfast-agent.jar --config agent.json}. Prints one line to standard
+ * output when ready, and logs to standard error. Like {@code holdfast server}, exits with 1 if it cannot start, 2 for invalid
+ * arguments or configuration, and 143 after a graceful shutdown on SIGTERM.
  */
 public final class AgentMain {
-    /** Loaded as a service: methods depend on this package for {@link MethodHost}, so it must not depend on them. */
+    /** The agent's implementation. Loaded as a service to avoid a cycle: methods depend on this package for {@link MethodHost}. */
     public interface Program {
         int run(String[] args, PrintStream out, PrintStream err);
     }
 
     private AgentMain() {}
 
-    /** Runs the program and ends the JVM. */
     public static void main(String[] args) {
         int code = run(args, System.out, System.err);
         if (code != 0) {

@@ -47,10 +47,10 @@ import org.slf4j.LoggerFactory;
 public final class ChildMain {
     private static final Duration PROGRESS_PERIOD = Duration.ofMillis(250);
 
-    /** As long as an agent gives its own jobs. */
+    /** Equals the time that the agent gives its own jobs to stop. */
     private static final Duration TO_STOP = Duration.ofSeconds(5);
 
-    /** A message may quote the piece. */
+    /** Messages are truncated because they may quote the contents of an untrusted backup. */
     private static final int MOST_CHARS = 16_000;
 
     private final ChildPipe pipe;
@@ -65,15 +65,15 @@ public final class ChildMain {
         this.storage = new RelayedStorage(pipe);
     }
 
-    /** Takes no arguments: the task has keys, and comes on standard input. */
+    /** Takes no arguments: the task contains keys, so it is read from standard input. */
     public static void main(String[] args) throws IOException {
-        System.setOut(System.err); // what a library prints is no message
+        System.setOut(System.err); // keeps library output out of the pipe
         ChildPipe pipe =
                 new ChildPipe(
                         new FileInputStream(FileDescriptor.in),
                         new FileOutputStream(FileDescriptor.out));
         new ChildMain(pipe, pipe.receive(ChildTask.parser())).run();
-        System.exit(0); // whatever threads a method has left
+        System.exit(0); // even if a method left threads running
     }
 
     private void run() {
@@ -122,7 +122,7 @@ public final class ChildMain {
         monitor.allowRoom(what.getRoom());
         Method method = method(what);
         Identifier output = Identifier.parse(what.getOutput());
-        // The method for files knows better: its target may be on a volume.
+        // The file method checks free space itself, since its target may be on a volume.
         if (method instanceof StreamMethod && output.location().startsWith("/")) {
             RestoreSpaceBudget.keep(output.location(), monitor);
         }
@@ -193,7 +193,7 @@ public final class ChildMain {
         }
     }
 
-    /** One at a time: numbers that overtook each other would count backwards. */
+    /** Synchronized so that reports stay in order and counters never decrease. */
     private synchronized void tellProgress() {
         tell(FromChild.newBuilder().setProgress(monitor.progress()));
     }

@@ -12,7 +12,7 @@ import java.io.OutputStream;
 
 /** The message channel between an agent and its child process. Any thread may send; one receives. */
 final class ChildPipe {
-    /** More than a frame, and than the longest path with a link's target. */
+    /** Large enough for a frame, or for the longest path plus a link target. */
     private static final int MAX_BYTES = 16 << 20;
 
     private final DataInputStream in;
@@ -41,7 +41,6 @@ final class ChildPipe {
         return parser.parseFrom(bytes);
     }
 
-    /** Says that no more is sent. */
     synchronized void hangUp() {
         try {
             out.close();

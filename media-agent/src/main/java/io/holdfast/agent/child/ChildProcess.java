@@ -24,13 +24,12 @@ import java.util.regex.Pattern;
 
 /** The agent's handle on one child process, whose failure does not affect the agent. Not thread-safe. */
 final class ChildProcess implements AutoCloseable {
-    /** The agent's options that say how fast a JVM is, and where it finds things. Others may name a port or a file to write. */
+    /** JVM options passed on to the child: tuning and paths only, since others may name a port or an output file. */
     private static final Pattern INHERITED =
             Pattern.compile(
                     "-XX:(Tier|CompileCommand|AOTCache=|\\+UnlockDiagnostic|-AOTAdapterCaching).*"
                             + "|-D(java\\.library\\.path|java\\.io\\.tmpdir|holdfast\\.|logback\\.|org\\.slf4j\\.).*");
 
-    /** The exit code of a JVM whose heap is full. */
     private static final int OUT_OF_MEMORY = 3;
 
     private static final Duration TO_END = Duration.ofSeconds(2);
@@ -76,10 +75,10 @@ final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Has a task done.
+     * Runs a task in the child and waits for its outcome.
      *
-     * @param monitor gets its log and its progress, and can cancel it
-     * @param entries gets those of a listing
+     * @param monitor receives the task's log and progress, and can cancel it
+     * @param entries receives the entries of a listing
      */
     Outcome.Builder run(ChildTask.Builder task, JobMonitor monitor, Consumer<ListEntry> entries)
             throws IOException {
@@ -124,7 +123,7 @@ final class ChildProcess implements AutoCloseable {
         }
     }
 
-    /** How long it took to its first word. */
+    /** Returns the time from the child's launch to its first message. */
     long startMillis() {
         return startMillis;
     }
@@ -156,7 +155,7 @@ final class ChildProcess implements AutoCloseable {
                                 : ""));
     }
 
-    /** Kills it unless it ends soon. @return its exit code */
+    /** Waits briefly for the child to exit, then kills it and its descendants. Returns the exit code. */
     private int awaitEnd() {
         process.onExit()
                 .completeOnTimeout(process, TO_END.toMillis(), TimeUnit.MILLISECONDS)

@@ -24,8 +24,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /**
- * Runs all work on another client's piece in a {@link ChildProcess}. The agent itself opens the piece's header, and
- * nothing below it. There is a child for each running job at most, and {@value #LISTINGS} for listings. Thread-safe.
+ * Runs all work on another client's piece in a {@link ChildProcess}; the agent itself opens only the piece's header. There is
+ * at most one child per running job, plus {@value #LISTINGS} for listings. Thread-safe.
  */
 public final class ChildProcessJobRunner {
     private static final int LISTINGS = 2;
@@ -37,10 +37,8 @@ public final class ChildProcessJobRunner {
     private final Semaphore listings = new Semaphore(LISTINGS, true);
 
     /**
-     * The children of one agent.
-     *
-     * @param identity the folder of its certificate
-     * @param heapBytes of each child
+     * @param identityDir the folder of the agent's certificate
+     * @param heapBytes the heap limit of each child
      */
     public ChildProcessJobRunner(MethodHost host, Optional<Path> identity, long heapBytes) {
         this.host = host;
@@ -49,12 +47,12 @@ public final class ChildProcessJobRunner {
     }
 
     /**
-     * What {@link Method#target} would give, but in a child.
+     * Like {@link Method#target}, but the returned transfer runs in a child process.
      *
-     * @param packageSha256 of the method; empty when it is built in
+     * @param packageSha256 identifies the method's package; empty for a built-in method
      */
     public Method.Transfer restore(Method method, String packageSha256, Method.Restore restore) {
-        var _ = method.target(restore); // refuses a wrong order while the node waits
+        var _ = method.target(restore); // validates the order before the job is accepted
         ChildTask.Restore what =
                 ChildTask.Restore.newBuilder()
                         .setJob(WireCodec.bytes(restore.job()))
@@ -82,7 +80,7 @@ public final class ChildProcessJobRunner {
         };
     }
 
-    /** Logs an error for each difference between a piece and the folder into which all of it was restored. */
+    /** Compares a fully restored folder with its piece, and logs an error for each difference. */
     public void compare(
             ClientKeys keys,
             Method.Restore restore,
@@ -100,10 +98,10 @@ public final class ChildProcessJobRunner {
     }
 
     /**
-     * Lists as a {@code PieceListingJob} does.
+     * Runs a {@code PieceListingJob} in a child process.
      *
-     * @param monitor cancels it
-     * @throws JobFailed also when other listings take too long
+     * @param monitor can cancel the listing
+     * @throws JobFailed if the listing fails, or times out waiting for other listings
      */
     public void list(
             ListOrder order,

@@ -18,8 +18,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent's end of a {@link RelayedStorage}: a thread for each read. A read sends at most {@value #WINDOW} bytes, or one frame,
- * ahead of what the child has taken, so one that waits holds up no other. Thread-safe.
+ * The agent's end of a {@link RelayedStorage}, with one thread per read. Each read has at most {@value #WINDOW} bytes, or one
+ * frame, unacknowledged by the child, so a stalled read does not block the others. Thread-safe.
  */
 final class FrameRelay implements AutoCloseable {
     private static final int WINDOW = 2 << 20;
@@ -59,14 +59,14 @@ final class FrameRelay implements AutoCloseable {
                 pipe.send(end);
             }
         } catch (IOException e) {
-            // The child has ended, which its output tells.
+            // The child has exited; the reader of its output reports that.
         }
     }
 
     private void pass(long read, byte[] frame, Semaphore window) {
         window.acquireUninterruptibly(Math.min(frame.length, WINDOW));
         if (!windows.containsKey(read)) {
-            throw new CancellationException("no more is wanted");
+            throw new CancellationException("the read was abandoned");
         }
         try {
             pipe.send(
@@ -74,7 +74,7 @@ final class FrameRelay implements AutoCloseable {
                             .setRead(read)
                             .setFrame(UnsafeByteOperations.unsafeWrap(frame)));
         } catch (IOException e) {
-            throw new CancellationException("the child has ended"); // and not the storage
+            throw new CancellationException("the child has ended"); // not a storage failure
         }
     }
 
@@ -92,7 +92,7 @@ final class FrameRelay implements AutoCloseable {
         }
     }
 
-    /** What the storage has failed with, if these are its words: its kind says whether the job was refused. */
+    /** Returns the last storage exception if it has this message. Its type shows whether the job was refused. */
     Optional<IOException> failure(String message) {
         return Optional.ofNullable(lastFailure).filter(e -> message.equals(e.getMessage()));
     }

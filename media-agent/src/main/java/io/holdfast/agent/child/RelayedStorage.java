@@ -34,7 +34,7 @@ final class RelayedStorage implements JobStorage {
         this.pipe = pipe;
     }
 
-    /** Gives each read its answers, until the agent hangs up; {@code then} runs before the reads fail. */
+    /** Dispatches responses to pending reads until the agent disconnects; then runs {@code onDisconnect} and fails the reads. */
     void listen(Runnable then) {
         try {
             while (true) {
@@ -80,7 +80,7 @@ final class RelayedStorage implements JobStorage {
         }
     }
 
-    /** Gives the frames of a read to its sink. @return what ends them */
+    /** Passes a read's frames to its sink, and returns the read's final message. */
     private ToChild take(
             long read, Iterator<ChunkId> ids, BlockingQueue<ToChild> parts, FrameSink sink)
             throws IOException {
@@ -105,7 +105,7 @@ final class RelayedStorage implements JobStorage {
     }
 
     private static UnsupportedOperationException readOnly() {
-        return new UnsupportedOperationException("a child makes no backup");
+        return new UnsupportedOperationException("a child process has read-only storage");
     }
 
     @Override

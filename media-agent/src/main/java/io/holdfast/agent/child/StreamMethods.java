@@ -8,11 +8,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The built-in methods other than those for files. An agent and its child processes have the same. */
+/** The built-in methods other than the file methods. Used by both the agent and its child processes. */
 public final class StreamMethods {
     private StreamMethods() {}
 
-    /** @param home the agent's folder */
     public static List<Method> builtIn(Path home, String version) {
         List<Method> methods = new ArrayList<>(DatabaseMethods.methods(home, version));
         methods.add(new DiskMethod(version, home));

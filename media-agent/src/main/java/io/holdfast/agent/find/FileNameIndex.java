@@ -49,7 +49,6 @@ import org.slf4j.LoggerFactory;
 public final class FileNameIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FileNameIndex.class);
 
-    /** New pieces in one pass over the file. */
     private static final int BATCH = 16;
 
     /** A crafted piece of a few nodes can expand to unlimited paths, which the client's stand-in would index. */
@@ -68,9 +67,9 @@ public final class FileNameIndex implements AutoCloseable {
     private @Nullable Thread indexer;
     private volatile boolean closed;
 
-    /** Opens a session with a storage that an order names. */
+    /** Opens sessions with the storage services named in a search order. */
     public interface Storages {
-        /** The caller closes it. */
+        /** Opens a session, which the caller must close. */
         JobStorage open(FindStore store) throws IOException;
     }
 
@@ -78,9 +77,9 @@ public final class FileNameIndex implements AutoCloseable {
     private record Failure(String why, Instant at) {}
 
     /**
-     * What the newest order wants the index to be.
+     * The pieces that the index should contain, according to the latest order.
      *
-     * @param pieces where each can be read, the most wanted first
+     * @param pieces the store of each piece, highest priority first
      */
     private record DesiredState(Map<ChunkId, FindStore> pieces, Storages storages) {
         static DesiredState of(FindOrder order, Storages storages) {
@@ -109,7 +108,7 @@ public final class FileNameIndex implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** Starts to index what is missing, waits for that as long as the order allows, and searches what is there by then. */
+    /** Starts indexing missing pieces, waits up to the order's time limit, and searches the pieces indexed so far. */
     public IndexSearch.Result find(FindOrder order, Storages storages)
             throws IOException, InterruptedException {
         try {
@@ -146,7 +145,7 @@ public final class FileNameIndex implements AutoCloseable {
     private synchronized Thread want(DesiredState next) {
         wish = next;
         if (indexer == null) {
-            // Only here: pieces that take long to fail must not keep one thread going for ever.
+            // Retry only on a new thread, so slowly failing pieces cannot keep one busy forever.
             Instant old = clock.instant().minus(RETRY_AFTER);
             if (failures.values().stream().allMatch(failure -> failure.at.isBefore(old))) {
                 failures.clear();
@@ -156,7 +155,7 @@ public final class FileNameIndex implements AutoCloseable {
         return indexer;
     }
 
-    /** The newest wish; null when that one is fulfilled, and then the thread must end. */
+    /** Returns the latest desired state, or null if it is fulfilled or the index is closed; the indexer must then exit. */
     private synchronized @Nullable DesiredState next(@Nullable DesiredState fulfilled) {
         if (closed || Objects.equals(wish, fulfilled)) {
             wish = null;
@@ -178,7 +177,7 @@ public final class FileNameIndex implements AutoCloseable {
         }
     }
 
-    /** Adds some pieces of one storage, and drops those that are gone. False when there was nothing to add. */
+    /** Indexes a batch of pieces from one store and drops obsolete pieces. Returns false if there was nothing to add. */
     private boolean step(DesiredState now) throws IOException {
         Set<ChunkId> indexed = indexed(false);
         List<ChunkId> missing =
@@ -187,7 +186,7 @@ public final class FileNameIndex implements AutoCloseable {
                         .toList();
         if (missing.isEmpty()) {
             if (!now.pieces.keySet().containsAll(indexed)) {
-                add(now, List.of(), (_, _) -> {}); // which reads no frame
+                add(now, List.of(), (_, _) -> {}); // reads no frames
             }
             return false;
         }
@@ -195,7 +194,7 @@ public final class FileNameIndex implements AutoCloseable {
         List<ChunkId> there =
                 missing.stream().filter(piece -> store.equals(now.pieces.get(piece))).toList();
         try (JobStorage session = now.storages.open(store)) {
-            // The first one alone: somebody may be waiting for it.
+            // Index the first piece alone, since a search may be waiting for it.
             addOrSplit(now, there.stream().limit(indexed.isEmpty() ? 1 : BATCH).toList(), session);
         } catch (IOException e) {
             fail(there, e);
@@ -203,7 +202,11 @@ public final class FileNameIndex implements AutoCloseable {
         return true;
     }
 
-    /** A piece that cannot be read keeps no other out. @throws IOException when the storage or the disk fails all of them */
+    /**
+     * Indexes the pieces, bisecting on failure so that an unreadable piece does not exclude the others.
+     *
+     * @throws IOException if the storage or the local disk fails
+     */
     private void addOrSplit(DesiredState now, List<ChunkId> pieces, JobStorage session)
             throws IOException {
         try {
@@ -215,7 +218,7 @@ public final class FileNameIndex implements AutoCloseable {
             if (pieces.size() > 1) {
                 addOrSplit(now, pieces.subList(0, pieces.size() / 2), session);
                 addOrSplit(now, pieces.subList(pieces.size() / 2, pieces.size()), session);
-            } else if (indexed(false).equals(indexed(true))) { // else the damage was the index' own
+            } else if (indexed(false).equals(indexed(true))) { // else the index itself was damaged
                 fail(pieces, e);
             }
         }
@@ -242,7 +245,7 @@ public final class FileNameIndex implements AutoCloseable {
         }
     }
 
-    /** Without fsync: what a loss of power leaves of the file does not open, and is made anew. */
+    /** Replaces the index file without fsync: a file truncated by power loss fails to decrypt and is rebuilt. */
     private void rewrite(
             DesiredState now, Map<ChunkId, PieceReader> added, SubfolderPrefetcher ahead)
             throws IOException {
@@ -289,7 +292,7 @@ public final class FileNameIndex implements AutoCloseable {
         }
     }
 
-    /** The pieces in the file; none when it is found damaged, in its head or, if asked, anywhere. */
+    /** Returns the indexed pieces, or none after discarding a damaged index. Reads only the header unless {@code verifyAll}. */
     private Set<ChunkId> indexed(boolean verifyAll) throws IOException {
         try {
             return read(plain -> {
@@ -333,7 +336,7 @@ public final class FileNameIndex implements AutoCloseable {
         pieces.forEach(piece -> failures.put(piece, failure));
     }
 
-    /** Stops indexing, and waits a moment for that. Passes that were finished are kept. */
+    /** Stops the indexer and waits briefly for it. Completed passes are kept. */
     @Override
     public void close() {
         Thread working;

@@ -25,12 +25,12 @@ import java.util.Map;
  * Paths are absolute, the root's is empty; they stand in the order of {@link #compare}. A piece keeps its slot while it lives.
  */
 final class FileNameIndexFormat {
-    /** A folder with a longer path is not looked into. Linux takes paths of half this length. */
+    /** The contents of a folder with a longer path are not indexed. Twice the Linux path limit. */
     static final int MAX_FOLDER_BYTES = 8192;
 
     static final int MAX_PATH_BYTES = 2 * MAX_FOLDER_BYTES;
 
-    /** Room for another version in each piece. */
+    /** Allows a path to have a different version in every piece. */
     private static final int MAX_VERSIONS_BYTES = 88 * JobTickets.MAX_PIECES;
 
     /** An index of another format is discarded and built again from the backups. */
@@ -38,7 +38,7 @@ final class FileNameIndexFormat {
 
     private FileNameIndexFormat() {}
 
-    /** The order of a walk: a folder, all that is in it, then the next name. */
+    /** Compares paths in depth-first order: a folder, its contents, then its next sibling. */
     static int compare(byte[] a, byte[] b) {
         int at = Arrays.mismatch(a, b);
         return at < 0 ? 0 : Integer.compare(weight(a, at), weight(b, at));
@@ -51,7 +51,7 @@ final class FileNameIndexFormat {
         return path[at] == '/' ? 0 : path[at] & 0xff;
     }
 
-    /** Reads a number from 0 to {@code most}. */
+    /** Reads a varint from 0 to {@code max}. */
     static int number(CodedInputStream in, int most) throws IOException {
         int number = in.readUInt32();
         if (number < 0 || number > most) {
@@ -61,7 +61,7 @@ final class FileNameIndexFormat {
         return number;
     }
 
-    /** Reads row by row, and holds one. */
+    /** Reads the index one row at a time. */
     static final class Reader {
         private final CodedInputStream in;
         private final Map<ChunkId, Integer> slots = new HashMap<>();
@@ -69,7 +69,7 @@ final class FileNameIndexFormat {
         private int length;
         private byte[] versions = {};
 
-        /** No bytes at all are an index of no pieces. */
+        /** Reads the header. An empty stream is an empty index. */
         Reader(InputStream plain) throws IOException {
             this.in = CodedInputStream.newInstance(plain);
             if (in.isAtEnd()) {
@@ -90,7 +90,7 @@ final class FileNameIndexFormat {
 
         /** Moves to the next row; false at the end. */
         boolean next() throws IOException {
-            in.resetSizeCounter(); // or it would stop at 2 GiB
+            in.resetSizeCounter(); // protobuf would otherwise stop at 2 GiB
             if (in.isAtEnd()) {
                 return false;
             }
@@ -106,7 +106,7 @@ final class FileNameIndexFormat {
             return Arrays.copyOf(path, length);
         }
 
-        /** For {@link FileVersion#parse}. */
+        /** Returns the current row's encoded versions, for {@link FileVersion#parse}. */
         byte[] versions() {
             return versions;
         }
@@ -128,7 +128,7 @@ final class FileNameIndexFormat {
             }
         }
 
-        /** Versions that no piece has are left out, and so is a path without any. */
+        /** Writes a row, omitting versions that are in no piece. Writes nothing if no version remains. */
         void row(byte[] path, List<FileVersion> versions) throws IOException {
             CodedOutputStream row = CodedOutputStream.newInstance(scratch);
             for (FileVersion version : versions) {

@@ -14,12 +14,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One version of a path, shared by some pieces. Files are the same version when content, time and rights are; folders, when all that is
- * in them is the same, too.
+ * One version of a path, shared by one or more pieces. Files are the same version if content, mtime and mode match; for
+ * folders, all descendants must match too.
  *
- * @param content {@link ManifestEntry#contentId}; 0 for a folder
- * @param node of a folder; null for others
- * @param slots the pieces that have it, by their slots in the {@link FileNameIndexFormat}; changed while pieces are merged in
+ * @param contentId see {@link ManifestEntry#contentId}; 0 for a folder
+ * @param node a folder's manifest node; otherwise null
+ * @param slots the {@link FileNameIndexFormat} slots of the pieces with this version; mutated during a merge
  */
 record FileVersion(
         ManifestEntry.Type type,
@@ -29,7 +29,7 @@ record FileVersion(
         long content,
         @Nullable ChunkId node,
         BitSet slots) {
-    /** A type is written as its place here. */
+    /** A type is encoded as its index in this list. */
     private static final List<ManifestEntry.Type> TYPES =
             List.of(
                     ManifestEntry.Type.FILE,
@@ -40,7 +40,7 @@ record FileVersion(
                     ManifestEntry.Type.CHARACTER_DEVICE,
                     ManifestEntry.Type.BLOCK_DEVICE);
 
-    /** In no piece yet. */
+    /** Returns the entry's version, with no slots set. */
     static FileVersion of(ManifestEntry entry) {
         return new FileVersion(
                 entry.type(),

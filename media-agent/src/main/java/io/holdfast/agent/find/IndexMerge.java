@@ -26,14 +26,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the next index from the old one and some new pieces, in one pass over all of them in the order of paths.
+ * Merges the old index and new pieces into a new index, in a single pass in path order.
  *
- * <p>A manifest is a Merkle tree. Where a new piece has a folder whose node the index knows at that path, nothing below it
- * is fetched: the new piece has there whatever the old one has. New pieces that share a folder read it once. Memory holds
- * only the folders that are open, however many files there are.
+ * <p>A manifest is a Merkle tree, so a folder whose node is already indexed at the same path is not fetched: its rows are taken
+ * from the old index. A folder shared by several new pieces is read once. Only the open folders are held in memory.
  */
 final class IndexMerge {
-    /** Of folders that are open at once: a backup may run beside this. */
+    /** The memory limit for open folders. Low, because a backup may run at the same time. */
     private static final long MAX_HELD_BYTES = 32 << 20;
 
     private static final int ROWS_BETWEEN_CHECKS = 4096;
@@ -45,12 +44,12 @@ final class IndexMerge {
     private final SubfolderPrefetcher ahead;
     private long heldBytes;
 
-    /** Asked now and then, with the number of paths so far; throws to end the pass. */
+    /** Called periodically with the number of paths so far; throws to abort the merge. */
     interface Check {
         void goOn(long paths) throws IOException;
     }
 
-    /** Below {@code folder}, the new pieces in {@code slots} have what the piece in the old slot {@code like} has. */
+    /** A subtree that is identical in the new pieces in {@code slots} and the indexed piece in {@code oldSlot}. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Known(byte[] folder, int like, BitSet slots) {
         boolean holds(byte[] path) {
@@ -60,11 +59,11 @@ final class IndexMerge {
         }
     }
 
-    /** An open folder, and what is left of it. */
+    /** An open folder and its remaining entries. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Folder(byte[] path, ManifestReader.EntryIterator rest) {}
 
-    /** The next entry of an open folder, in the new pieces of {@code slots}; or the root of a piece, which is in no folder. */
+    /** The next entry of an open folder shared by the new pieces in {@code slots}. For a piece's root, {@code parent} is null. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Cursor(
             byte[] path,
@@ -79,11 +78,11 @@ final class IndexMerge {
     }
 
     /**
-     * Does one pass.
+     * Writes the merged index to {@code target}.
      *
-     * @param alive the pieces of the old index that stay
-     * @param added the new ones, by the ids of their PIECE frames
-     * @param ahead what those read from
+     * @param retained the pieces of the old index to keep
+     * @param added the new pieces, by the ids of their PIECE frames
+     * @param prefetcher the frame source of the added readers
      */
     static void run(
             FileNameIndexFormat.Reader old,
@@ -138,7 +137,7 @@ final class IndexMerge {
         out.flush();
     }
 
-    /** Changes the versions that the old index has of a path into those of the new one. */
+    /** Updates a path's versions from the old index in place, and returns them. */
     private List<FileVersion> merged(byte[] path, List<FileVersion> versions) throws IOException {
         while (!known.isEmpty() && !known.element().holds(path)) {
             known.pop();
@@ -147,7 +146,7 @@ final class IndexMerge {
         while (!cursors.isEmpty() && Arrays.equals(cursors.element().path, path)) {
             here.add(cursors.remove());
         }
-        // First, while slots mean old pieces: a new piece may have the slot of one that goes.
+        // Must precede the slot update, since a new piece may reuse a dropped piece's slot.
         List<Known> below = here.isEmpty() ? List.of() : enter(path, here, versions);
         versions.forEach(version -> carryOver(version.slots()));
         below.forEach(known::push);
@@ -182,7 +181,7 @@ final class IndexMerge {
         return wanted;
     }
 
-    /** Opens the folders at this path that are new, each once, and answers those that are not. */
+    /** Opens each unindexed folder at this path once, and returns the folders that are already indexed. */
     private List<Known> enter(byte[] path, List<Cursor> here, List<FileVersion> old)
             throws IOException {
         List<Known> same = new ArrayList<>();

@@ -35,7 +35,7 @@ public final class IndexSearch {
     private final BitSet slots = new BitSet();
     private final BitSet searched = new BitSet();
 
-    /** For each slot, the place of its piece in the order. */
+    /** Maps each slot to the position of its piece in the request. */
     private final int[] places = new int[JobTickets.MAX_PIECES];
 
     private final PriorityQueue<Hit> best = new PriorityQueue<>(WORST_FIRST);
@@ -63,14 +63,14 @@ public final class IndexSearch {
         }
     }
 
-    /** What was found, the best path first. */
+    /** The search results, best match first. */
     public record Result(FindSummary summary, List<FoundPath> paths) {}
 
     /**
-     * Searches the pieces of the order that the index has.
+     * Searches those requested pieces that are indexed.
      *
-     * @param plain the bytes of an index, opened
-     * @throws IOException when they are none
+     * @param plain the decrypted index
+     * @throws IOException if the index is malformed
      */
     public static Result run(InputStream plain, FindOrder order) throws IOException {
         IndexSearch search = new IndexSearch(new FileNameIndexFormat.Reader(plain), order);
@@ -103,7 +103,7 @@ public final class IndexSearch {
         }
     }
 
-    /** False when none of the searched pieces has the path. */
+    /** Keeps the path if it ranks among the best hits. Returns false if no searched piece contains it. */
     private boolean offer(byte[] path, FileNameSearchPattern.Fit fit) throws IOException {
         List<FileVersion> versions = wanted(index.versions());
         if (versions.isEmpty()) {

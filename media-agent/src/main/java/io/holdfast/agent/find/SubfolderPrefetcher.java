@@ -15,8 +15,8 @@ import java.util.Objects;
 import java.util.SequencedMap;
 
 /**
- * Fetches the nodes of a folder's subfolders in one call: a call to the storage costs several times what reading a folder does. It
- * holds sealed frames, {@value #MAX_BYTES} bytes at most. A wrong guess costs a call and nothing else. Not thread-safe.
+ * Fetches the nodes of a folder's subfolders in one call, since a storage call costs several times more than parsing a folder.
+ * Caches up to {@value #MAX_BYTES} bytes of sealed frames. A cache miss only costs an extra call. Not thread-safe.
  */
 final class SubfolderPrefetcher implements FrameSource {
     private static final int MAX_BYTES = 8 << 20;
@@ -26,17 +26,17 @@ final class SubfolderPrefetcher implements FrameSource {
 
     private final FrameSource storage;
 
-    /** The one that was used longest ago first. */
+    /** The cached frames, least recently used first. */
     private final SequencedMap<ChunkId, byte[]> frames = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** By some bits of their ids: nodes that the index has, or that were wanted before. */
+    /** An approximate set, by id prefix, of the nodes already indexed or queued. */
     private final BitSet seen = new BitSet(SEEN_BITS);
 
     private final List<ChunkId> wanted = new ArrayList<>();
     private long heldBytes;
     private long fetchedBytes;
 
-    /** @param old read to its end: the folders that it has will not be needed */
+    /** @param old the previous index, read to its end so that its folders are not prefetched */
     SubfolderPrefetcher(FrameSource storage, FileNameIndexFormat.Reader old) throws IOException {
         this.storage = storage;
         while (old.next()) {
@@ -52,7 +52,7 @@ final class SubfolderPrefetcher implements FrameSource {
         return (int) node.prefix() & SEEN_BITS - 1;
     }
 
-    /** Notes the new subfolders among the first of these entries. */
+    /** Queues the unseen subfolders among the first {@value #MAX_IDS} entries. */
     void want(Iterator<ManifestEntry> entries) {
         for (int n = 0; n < MAX_IDS && wanted.size() < MAX_IDS && entries.hasNext(); n++) {
             Reference node = entries.next().subtree().orElse(null);
@@ -63,7 +63,7 @@ final class SubfolderPrefetcher implements FrameSource {
         }
     }
 
-    /** Fetches what was noted, until that takes half of the room. */
+    /** Fetches the queued nodes, stopping once they fill half of the cache. */
     void fetch() {
         fetchedBytes = 0;
         try {
@@ -74,12 +74,12 @@ final class SubfolderPrefetcher implements FrameSource {
                             keep(id, frame);
                             fetchedBytes += frame.length;
                             if (fetchedBytes > MAX_BYTES / 2) {
-                                throw new IOException("enough");
+                                throw new IOException("prefetch limit reached");
                             }
                         });
             }
         } catch (IOException e) {
-            // The rest comes one by one, and a failure shows when its node is needed.
+            // The rest is fetched on demand, which also surfaces any real failure.
         }
         wanted.clear();
     }

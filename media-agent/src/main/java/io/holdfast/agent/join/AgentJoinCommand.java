@@ -38,7 +38,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** {@code holdfast-agent join}: makes an agent's folder with a token, and starts the agent. */
+/** {@code holdfast-agent join}: redeems a join token, creates the agent's folder and starts the agent. */
 public final class AgentJoinCommand {
     private static final String USAGE =
             """
@@ -59,15 +59,14 @@ public final class AgentJoinCommand {
     private AgentJoinCommand() {}
 
     /**
-     * An agent that has joined.
+     * The result of a join.
      *
-     * @param client its client's name
-     * @param config its {@code agent.json}
-     * @param runs how, for display
-     * @param problem why the cluster cannot use it yet
+     * @param client the client's name
+     * @param config the path of {@code agent.json}
+     * @param runInfo tells the user how the agent runs, or how to start it
+     * @param problem why the cluster cannot use the agent yet
      */
     public record Joined(String client, Path config, String runs, Optional<String> problem) {
-        /** For programs. */
         public Map<String, String> fields() {
             Map<String, String> fields =
                     new TreeMap<>(
@@ -76,7 +75,6 @@ public final class AgentJoinCommand {
             return fields;
         }
 
-        /** For display. */
         public String text() {
             return "The agent of client "
                     + client
@@ -85,14 +83,13 @@ public final class AgentJoinCommand {
                     + problem.map(p -> "\n! " + p).orElse("");
         }
 
-        /** Of the command. */
         public int exitCode() {
             return problem.isPresent() ? NOT_REACHED : 0;
         }
     }
 
-    /** Runs the command with the words after {@code join}; answers the exit code. */
-    @SuppressWarnings("SystemConsoleNull") // since JDK 25 there is none without a terminal, again
+    /** Runs the command with the arguments that follow {@code join}, and returns the exit code. */
+    @SuppressWarnings("SystemConsoleNull") // since JDK 25 it is null without a terminal
     public static int run(List<String> args, InputStream in, PrintStream out, PrintStream err) {
         List<String> rest = new ArrayList<>(args);
         if (rest.contains("--help") || rest.contains("-h")) {
@@ -135,7 +132,6 @@ public final class AgentJoinCommand {
         }
     }
 
-    /** Where the folders of this user's agents lie. */
     public static Path usualFolder() {
         String named = System.getenv("HOLDFAST_AGENT_DIR");
         if (named != null && !named.isBlank()) {
@@ -147,9 +143,9 @@ public final class AgentJoinCommand {
     }
 
     /**
-     * What an operator seals for an agent.
+     * Builds the payload that an operator encrypts for a joining agent.
      *
-     * @param servers the nodes that it dials; none unless it roams
+     * @param servers the nodes that a roaming agent connects to; otherwise empty
      */
     public static Json.Builder parcel(
             String client, Site site, Endpoint address, List<Endpoint> servers, ClientKeys keys) {
@@ -167,10 +163,10 @@ public final class AgentJoinCommand {
     }
 
     /**
-     * Joins. An earlier agent of the same client in that folder gets the new keys, and keeps the rest.
+     * Enrols the agent. An existing agent of the same client receives the new keys and keeps its other files.
      *
-     * @param agents the folder above the agent's own
-     * @param notes takes lines for people
+     * @param agentsDir the parent of the agent's folder
+     * @param notes receives progress messages for the user
      */
     public static Joined join(JoinToken token, Path agents, boolean start, Consumer<String> notes)
             throws IOException {
@@ -225,7 +221,7 @@ public final class AgentJoinCommand {
                 .toList();
     }
 
-    /** A client may have begun or ceased to roam since its configuration was written. */
+    /** Updates the server list, since the client's roaming setting may have changed after the file was written. */
     private static void setServers(Path config, List<Endpoint> servers) throws IOException {
         try {
             if (!AgentConfig.load(config).servers().equals(servers)) {
@@ -235,11 +231,11 @@ public final class AgentJoinCommand {
                         AgentConfig.withServers(text, servers).getBytes(StandardCharsets.UTF_8));
             }
         } catch (AgentConfig.Invalid e) {
-            // Reported when the agent is started, or by otherPort.
+            // Reported when the agent is started, or by findPortMismatch.
         }
     }
 
-    /** A configuration that was there stays, and may name a port that nobody dials any more. */
+    /** Returns a warning if the existing configuration, which a join keeps, has a different port than the nodes connect to. */
     private static Optional<String> otherPort(Path config, Endpoint wanted) {
         try {
             return Optional.of(AgentConfig.load(config).listen())
@@ -258,8 +254,8 @@ public final class AgentJoinCommand {
     }
 
     /**
-     * Where to listen so that servers arrive who dial an address. A name may stand for another address tomorrow, or, on
-     * its own machine, for the loopback (Debian's 127.0.1.1); an address may be a router's. Then: everywhere.
+     * Returns the advertised address if it is certainly local, otherwise the wildcard address. A host name may resolve
+     * differently later, or to a loopback address (Debian's 127.0.1.1), and an IP address may belong to a router.
      */
     static Endpoint listen(Endpoint dialled, Endpoint door) {
         boolean own;

@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** Starts an agent that has just joined: by systemd where that runs and has the unit, else as a process of its own. */
+/** Starts a newly joined agent: as a systemd service if possible, otherwise as a detached process. */
 final class JoinedAgentStarter {
-    /** Where the instances of the unit have their folders. */
+    /** The parent of the folders of agents that systemd runs. */
     static final Path OF_UNITS = Path.of("/var/lib/holdfast-agent");
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -37,7 +37,7 @@ final class JoinedAgentStarter {
         this.tls = tls;
     }
 
-    /** The launcher of this installation; without one, this very JVM. */
+    /** Returns the command that starts the agent: the installed launcher script, or else the current Java runtime. */
     private List<String> command() {
         Path installed = Path.of(System.getProperty("holdfast.home", "/opt/holdfast-agent"));
         List<String> command =
@@ -62,12 +62,15 @@ final class JoinedAgentStarter {
         return command;
     }
 
-    /** What a person would type. */
     String byHand() {
         return String.join(" ", command());
     }
 
-    /** Starts it, in the place of one that an earlier join has started, and waits until it answers. @return how it runs */
+    /**
+     * Starts the agent, replacing one started by an earlier join, and waits until it responds.
+     *
+     * @return a description of how the agent runs, for the user
+     */
     String start() throws IOException {
         try {
             stopEarlier();
@@ -120,7 +123,7 @@ final class JoinedAgentStarter {
     private String alone(String why) throws IOException, InterruptedException {
         Path log = home.resolve("agent.log");
         List<String> command = command();
-        // It is to outlive the terminal.
+        // Detach the agent so that it outlives the terminal.
         command.addFirst(
                 Stream.of("/usr/bin/setsid", "/bin/setsid")
                         .filter(p -> Files.isExecutable(Path.of(p)))
@@ -162,7 +165,7 @@ final class JoinedAgentStarter {
         }
     }
 
-    /** After a reboot, that number is somebody else's. */
+    /** Checks the process's command line, since the pid may have been reused after a reboot. */
     private boolean isThisAgent(String pid) {
         try {
             return new String(
@@ -178,7 +181,7 @@ final class JoinedAgentStarter {
         boolean goesOn() throws IOException, InterruptedException;
     }
 
-    /** Waits until the new key answers at the agent's port: anybody may hold the port. */
+    /** Waits for a TLS handshake with the agent's new key; an open port alone could belong to any process. */
     private boolean answers(Life life) throws IOException, InterruptedException {
         AgentConfig settings;
         try {
@@ -196,7 +199,7 @@ final class JoinedAgentStarter {
         return true;
     }
 
-    /** Empty until a roaming agent has noted its port. */
+    /** Returns the agent's local address; empty until a roaming agent has written its port file. */
     private static Optional<Endpoint> address(AgentConfig settings) {
         Endpoint listen = settings.listen();
         if (settings.servers().isEmpty()) {

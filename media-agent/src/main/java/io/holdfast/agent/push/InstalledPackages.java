@@ -33,12 +33,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The installed packages in an agent's folder {@code methods}. Every change is durable when it returns. The {@link PushedAgentLauncher}
- * of an older release reads this folder too, so its form stays. Not thread-safe.
+ * of an older release reads this folder too, so its layout is fixed. Not thread-safe.
  *
  * <pre>
  * statements/vendor acme   the newest statement about each vendor and method
  * packages/SHA256/         a package, unpacked
- * installed/NAME           the digest of a method's package; of the agent, then that of the one before
+ * installed/NAME           the digest of a method's package; for the agent, followed by the previous one
  * failed/SHA256            why this agent did not start
  * </pre>
  */
@@ -49,10 +49,10 @@ final class InstalledPackages {
     private final Map<String, SignedAdminStatement> statements = new TreeMap<>();
     private final Map<String, List<Unpacked>> methods = new TreeMap<>();
 
-    /** A package on this disk. */
+    /** A package unpacked on the local disk. */
     record Unpacked(String sha256, PackageManifest manifest, Path folder) {}
 
-    /** Reads the folder. What is damaged counts as missing: a node brings it again. */
+    /** Loads the folder. Damaged files are treated as missing, so a node pushes them again. */
     InstalledPackages(Path dataDir) throws IOException {
         this.home = home(dataDir);
         for (Path file : files("statements")) {
@@ -76,7 +76,6 @@ final class InstalledPackages {
         }
     }
 
-    /** Reads one package's manifest. */
     static Unpacked unpacked(Path dataDir, String sha256) throws IOException {
         Path folder = home(dataDir).resolve("packages").resolve(sha256);
         String manifest = Files.readString(folder.resolve(PackageManifest.FILE));
@@ -96,7 +95,7 @@ final class InstalledPackages {
         }
     }
 
-    /** A file whose folder is there, durably. */
+    /** Returns the path of a file, after durably creating its folder if necessary. */
     private Path place(String folder, String name) throws IOException {
         if (!Files.isDirectory(home.resolve(folder))) {
             Files.createDirectories(home.resolve(folder));
@@ -109,8 +108,6 @@ final class InstalledPackages {
     private Path folder(String sha256) {
         return home.resolve("packages").resolve(sha256);
     }
-
-    // ---------------------------------------------------------------- statements
 
     Collection<SignedAdminStatement> statements() {
         return statements.values();
@@ -138,8 +135,6 @@ final class InstalledPackages {
         statements.put(subject, one);
     }
 
-    // ---------------------------------------------------------------- packages
-
     Set<String> names() {
         return new TreeSet<>(methods.keySet());
     }
@@ -149,7 +144,7 @@ final class InstalledPackages {
         return methods.getOrDefault(method, List.of());
     }
 
-    /** Unpacks one, unless that is done. No method has it yet. */
+    /** Unpacks a package unless it is already installed. Does not assign it to a method. */
     Unpacked unpack(String sha256, PackageFile file) throws IOException {
         Path folder = place("packages", sha256);
         if (methods.values().stream()
@@ -165,7 +160,7 @@ final class InstalledPackages {
         return new Unpacked(sha256, file.manifest(), folder);
     }
 
-    /** Gives a method its packages; with none, it is removed. */
+    /** Replaces a method's packages. An empty list uninstalls the method. */
     void set(String method, List<Unpacked> packages) throws IOException {
         Path file = place("installed", method);
         if (packages.isEmpty()) {
@@ -180,7 +175,7 @@ final class InstalledPackages {
         }
     }
 
-    /** Deletes the packages that no method has, but for the running agent's. No job may run. */
+    /** Deletes packages that neither a method nor the running agent uses. Must not be called while a job runs. */
     void sweep(String running) throws IOException {
         Set<Path> used = new HashSet<>(Set.of(folder(running)));
         methods.values().forEach(all -> all.forEach(one -> used.add(one.folder())));
@@ -191,8 +186,6 @@ final class InstalledPackages {
         }
     }
 
-    // ---------------------------------------------------------------- the agent itself
-
     /** The newest agent that has not failed. */
     Optional<Unpacked> agent() {
         return packages(PackageManifest.AGENT).stream()
@@ -200,7 +193,7 @@ final class InstalledPackages {
                 .findFirst();
     }
 
-    /** Whether a package takes the place of what is built in. An agent that was upgraded by hand is not taken back. */
+    /** Whether the package should replace the built-in version. Keeps an older package from undoing a manual upgrade. */
     boolean outranks(Unpacked one, String builtIn) {
         PackageManifest manifest = one.manifest();
         return Release.parse(builtIn)
@@ -223,7 +216,7 @@ final class InstalledPackages {
         DurableFile.write(place("failed", agent.sha256()), why.getBytes(UTF_8));
     }
 
-    /** Lets an agent that has failed try again. */
+    /** Clears an agent package's failure, so that it is tried again. */
     void forgive(Unpacked agent) throws IOException {
         Files.deleteIfExists(failed(agent.sha256()));
     }

@@ -30,14 +30,18 @@ final class MethodClassLoader extends URLClassLoader {
         super(name, jars, MethodClassLoader.class.getClassLoader());
     }
 
-    /** Whether a package that was compiled against this release runs here: later releases only add to its interfaces. */
+    /** Whether a package compiled against the given release can run here. Later releases only add to the method interface. */
     private static boolean isCompatible(Release agent) {
         Release withoutPatch = new Release(agent.major(), agent.minor(), 0);
         return withoutPatch.compareTo(OLDEST_COMPATIBLE) >= 0
                 && withoutPatch.compareTo(Release.CURRENT) <= 0;
     }
 
-    /** Makes the method of a package. @throws IllegalArgumentException saying why it cannot serve */
+    /**
+     * Instantiates a package's method.
+     *
+     * @throws IllegalArgumentException if the package is incompatible or cannot be loaded
+     */
     static Method load(
             InstalledPackages.Unpacked one, PackageManifest.PartOfAgent code, MethodHost host) {
         PackageManifest manifest = one.manifest();

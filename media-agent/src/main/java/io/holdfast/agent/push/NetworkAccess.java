@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What a sandboxed program needs of this machine to reach servers: its certificate authorities and its proxy. */
+/** Gives a sandboxed program this machine's CA certificates and proxy settings. */
 final class NetworkAccess {
-    /** Where distributions keep their authorities, below {@code /etc}. */
+    /** The locations of CA certificates in common distributions, relative to {@code /etc}. */
     private static final List<String> AUTHORITIES =
             List.of(
                     "ssl/certs",
@@ -23,7 +23,10 @@ final class NetworkAccess {
 
     private NetworkAccess() {}
 
-    /** The real paths of the authorities. Landlock judges a link by its target, which Fedora, RHEL and Arch keep elsewhere. */
+    /**
+     * Returns the real paths of the CA certificates. Landlock checks a symlink's target, which Fedora, RHEL and Arch keep
+     * elsewhere.
+     */
     static List<String> authorities(Path etc) throws IOException {
         Set<Path> allowed = new LinkedHashSet<>();
         for (Path place :
@@ -42,7 +45,7 @@ final class NetworkAccess {
         return allowed.stream().map(Path::toString).toList();
     }
 
-    /** The program with the proxy variables of an environment. */
+    /** Returns the program with the proxy variables of {@code environment} added. */
     static ExternalProgram withProxy(ExternalProgram program, Map<String, String> environment) {
         ExternalProgram result = program;
         for (Map.Entry<String, String> variable : environment.entrySet()) {

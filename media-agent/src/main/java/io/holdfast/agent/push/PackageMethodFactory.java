@@ -13,17 +13,17 @@ public final class PackageMethodFactory {
     private PackageMethodFactory() {}
 
     /**
-     * The same for another process of the agent.
+     * Creates the method of the installed package with this digest, for use in a child process.
      *
-     * @param identity the folder of the agent's certificate
-     * @throws IOException when the package is gone
+     * @param identityDir the folder of the agent's certificate
+     * @throws IOException if the package has been removed
      */
     public static Method method(String sha256, MethodHost host, Optional<Path> identity)
             throws IOException {
         return method(InstalledPackages.unpacked(host.dataDir(), sha256), host, identity);
     }
 
-    /** @throws IllegalArgumentException saying why it cannot serve */
+    /** @throws IllegalArgumentException if the package cannot run in this agent */
     static Method method(Unpacked one, MethodHost host, Optional<Path> identity) {
         return switch (one.manifest().code()) {
             case PackageManifest.PartOfAgent code -> MethodClassLoader.load(one, code, host);

@@ -37,12 +37,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The method of a package whose program speaks the stream contract. {@code PROGRAM backup LOCATION PARAMETERS} writes a
- * stream, {@code PROGRAM restore LOCATION PARAMETERS} reads it again; both run in a {@link ProgramSandbox}. The program of a
- * class is {@link StreamingClassMain}. Thread-safe.
+ * A method backed by a package's program, which implements the stream contract: {@code PROGRAM backup LOCATION PARAMETERS}
+ * writes a stream and {@code PROGRAM restore LOCATION PARAMETERS} reads it back, both in a {@link ProgramSandbox}. A package
+ * that supplies a Java class is run by {@link StreamingClassMain}. Thread-safe.
  */
 final class PackageProgramMethod implements StreamMethod {
-    /** What any program needs to start, and to know users, times and hosts. None of it is a secret. */
+    /** Paths that every program may read, to start up and to resolve users, time zones and hosts. None holds a secret. */
     private static final List<String> SYSTEM =
             Stream.of(
                             "/usr /bin /sbin /lib /lib64 /proc /sys/devices/system/cpu /sys/fs/cgroup",
@@ -64,7 +64,7 @@ final class PackageProgramMethod implements StreamMethod {
     /** The client's settings for this method, such as credentials. The program may change them, as when it renews a token. */
     private final Path settings;
 
-    /** The agent's own folders: who reads them has the client's keys, and who writes them is the agent. */
+    /** Folders that the program must not access: reading them exposes the client's keys, and writing them controls the agent. */
     private final List<Path> own;
 
     PackageProgramMethod(
@@ -81,7 +81,7 @@ final class PackageProgramMethod implements StreamMethod {
         this.own = Stream.concat(Stream.of(host.dataDir()), identity.stream()).toList();
     }
 
-    /** Each run has a folder in this one. */
+    /** Returns the parent of the temporary folders of program runs. */
     static Path scratch(MethodHost host) {
         return InstalledPackages.home(host.dataDir()).resolve("scratch");
     }
@@ -183,7 +183,7 @@ final class PackageProgramMethod implements StreamMethod {
         };
     }
 
-    /** Lets a program that knows dry runs make its own checks. */
+    /** Runs the program with {@code dry-run}, so that it validates the target itself. */
     private void checkTarget(List<String> arguments, StoredDump stored) throws IOException {
         List<String> dryRun = new ArrayList<>(arguments);
         if (!dryRun.subList(2, dryRun.size()).contains(DRY_RUN)) {
@@ -197,7 +197,7 @@ final class PackageProgramMethod implements StreamMethod {
                 said -> said.transferTo(OutputStream.nullOutputStream()));
     }
 
-    /** Waits for a program's end, and kills it at the reserve of its disk: it can make any number of bytes of a short stream. */
+    /** Waits for the program to exit, and fails once the disk reaches its reserve: a short stream can expand to any size. */
     private void awaitWithin(JobMonitor.Disk disk, InputStream said) throws IOException {
         FutureTask<Long> ended =
                 new FutureTask<>(() -> said.transferTo(OutputStream.nullOutputStream()));
@@ -215,7 +215,7 @@ final class PackageProgramMethod implements StreamMethod {
         }
     }
 
-    /** The verb, the location, and those parameters that are the program's own. */
+    /** Returns the program's arguments: the verb, the location, and the parameters that its manifest declares. */
     private List<String> arguments(String verb, Identifier identifier, Parameters own) {
         String location = identifier.location();
         if (touches.location() ? !location.startsWith("/") : location.startsWith("-")) {
@@ -236,13 +236,13 @@ final class PackageProgramMethod implements StreamMethod {
                 case Identifier.Param.KeyValue(String key, String value)
                         when own.keys().contains(key) ->
                         arguments.add(key + ":" + value);
-                default -> {} // the node's, for any restore
+                default -> {} // a generic restore parameter, added by the node
             }
         }
         return arguments;
     }
 
-    /** Landlock allows whole folders, so no folder that the program gets may hold one of the agent's. */
+    /** Fails if a path granted to the program overlaps one of the agent's folders, since Landlock grants whole subtrees. */
     private void requireApart(String location) throws IOException {
         List<String> paths = new ArrayList<>(touches.read());
         paths.addAll(touches.write());
@@ -266,7 +266,7 @@ final class PackageProgramMethod implements StreamMethod {
         }
     }
 
-    /** A path with the symlinks resolved in as much of it as exists. */
+    /** Resolves the symlinks in the longest existing prefix of a path. */
     private static Path real(Path path) {
         Path absolute = path.toAbsolutePath();
         try {
@@ -279,7 +279,7 @@ final class PackageProgramMethod implements StreamMethod {
         }
     }
 
-    /** Makes the folder that a restore writes, and keeps the program away from one that holds anything. */
+    /** Creates the restore target. Rejects a path through a symlink, and a non-empty target unless overwriting. */
     private static void prepare(Path target, StoredDump stored) throws IOException {
         if (!real(target).equals(target.normalize())) {
             throw new JobFailed(
@@ -314,7 +314,7 @@ final class PackageProgramMethod implements StreamMethod {
         void of(InputStream output) throws IOException;
     }
 
-    /** Runs the program in a folder of its own, for no longer than its limit. */
+    /** Runs the program in the sandbox with a fresh temporary folder, and kills it at its time limit. */
     private void run(List<String> arguments, Start start, Reading reading) throws IOException {
         Path temp = Files.createTempDirectory(Files.createDirectories(scratch), "run");
         Duration limit = code.limits().time();

@@ -53,10 +53,10 @@ public final class PackageReceiver {
 
     /** The agent's jobs. */
     public interface Jobs {
-        /** Whether none runs or waits. */
+        /** Whether no job is running or queued. */
         boolean isIdle();
 
-        /** Takes no more jobs if none runs or waits. @return whether that is so */
+        /** Stops accepting jobs if none is running or queued, and returns whether it did. */
         boolean retire();
     }
 
@@ -68,7 +68,7 @@ public final class PackageReceiver {
     private final InstalledPackages installed;
     private final PackageFileStore incoming;
 
-    /** The packages whose methods serve, by name. */
+    /** The packages in use, by method name. */
     private final Map<String, Unpacked> serving = new HashMap<>();
 
     private final Map<String, Method> loaded = new HashMap<>();
@@ -76,7 +76,7 @@ public final class PackageReceiver {
     private boolean waitsForJobs;
     private boolean restarts;
 
-    /** Reads what is installed, and gives it to {@code methods}, now and after each change. */
+    /** Loads the installed packages, and keeps their methods registered in {@code methods}. */
     public PackageReceiver(MethodHost host, TlsMaterial tls, MethodRegistry methods, Jobs jobs)
             throws IOException {
         this.host = host;
@@ -93,7 +93,7 @@ public final class PackageReceiver {
         }
     }
 
-    /** Lets the agent be replaced: a launcher starts whichever one is installed. */
+    /** Enables pushed upgrades of the agent itself, which need a launcher to start the new version. */
     public synchronized void replacedBy(PushedAgentLauncher.Supervised launcher) {
         ward = Optional.of(launcher);
     }
@@ -102,9 +102,7 @@ public final class PackageReceiver {
         return ward.map(PushedAgentLauncher.Supervised::sha256).orElse("");
     }
 
-    // ---------------------------------------------------------------- steps 1 and 2
-
-    /** Learns the request's statements, and then says what it has of the method. */
+    /** Applies the request's statements, then reports the installed version of the method (protocol steps 1 and 2). */
     public synchronized QueryReply query(QueryRequest request) throws IOException {
         QueryReply.Builder reply =
                 QueryReply.newBuilder().addAllRefused(learn(request.getStatementsList()));
@@ -134,7 +132,7 @@ public final class PackageReceiver {
                 : methods.named(name).map(Method::version);
     }
 
-    /** @return why some were refused */
+    /** Verifies and stores the statements, and returns a reason for each rejected one. */
     private List<String> learn(List<SignedStatement> told) throws IOException {
         if (told.size() > SignedAdminStatement.STATEMENTS_AT_ONCE) {
             throw RpcErrors.refused(
@@ -185,13 +183,11 @@ public final class PackageReceiver {
             }
         }
         installed.keep(one);
-        log.info("{} says of {}: {}", signer.subject(), said.subject(), said.summary());
+        log.info("Accepted a statement by {} about {}: {}", signer.subject(), said.subject(), said.summary());
         return true;
     }
 
-    // ---------------------------------------------------------------- steps 3 to 5
-
-    /** Takes a part of a package. With the last one it installs the package, and acknowledges that. */
+    /** Receives one part of a package; after the last part, installs and acknowledges the package (protocol steps 3 to 5). */
     public synchronized PushReply push(PushRequest request) throws IOException {
         String name = request.getMethod().getName();
         String title = LogSanitizer.of(name + " " + request.getMethod().getVersion(), 80);
@@ -221,7 +217,7 @@ public final class PackageReceiver {
         }
     }
 
-    /** The package of a digest, if an administrator means it for this client, now. */
+    /** Returns the package with this digest, or throws unless an administrator currently assigns it to this client. */
     private MethodRollout.Item meant(String name, String sha256) throws GeneralSecurityException {
         requireSigned(Resource.Type.METHOD, name, "no administrator has added it");
         MethodRollout rollout = installed.rollout(name);
@@ -249,7 +245,7 @@ public final class PackageReceiver {
         return item;
     }
 
-    /** Who has signed may have been revoked since the agent learned it. */
+    /** Verifies a stored statement again, since its signer may have been revoked in the meantime. */
     private void requireSigned(Resource.Type type, String name, String otherwise)
             throws GeneralSecurityException {
         var _ = installed.statement(type, name).orElseThrow(() -> no(otherwise)).verify(tls);
@@ -297,9 +293,7 @@ public final class PackageReceiver {
         settle();
     }
 
-    // ---------------------------------------------------------------- what serves
-
-    /** @throws IllegalArgumentException when it cannot serve in this agent */
+    /** @throws IllegalArgumentException if the package cannot run in this agent */
     private Method load(Unpacked one) {
         Method known = loaded.get(one.sha256());
         if (known != null) {
@@ -316,7 +310,7 @@ public final class PackageReceiver {
         return method;
     }
 
-    /** Removes what the statements allow no more, and lets the rest serve. */
+    /** Uninstalls the packages that the statements no longer allow, and registers the methods of the rest. */
     private void settle() throws IOException {
         serving.clear();
         Map<String, Method> pushed = new LinkedHashMap<>();
@@ -366,11 +360,11 @@ public final class PackageReceiver {
             return !installed.rollout(manifest.name()).removes(client, manifest.version())
                     && PackageFile.isSignedBy(one.folder(), installed.keys(manifest.vendor()));
         } catch (IOException e) {
-            return false; // a node brings it again
+            return false; // a node will push it again
         }
     }
 
-    /** Makes way for the agent that is installed, as soon as no job runs. */
+    /** If a different agent version is installed, restarts into it as soon as no job is running. */
     private void restartIfDue() {
         String due =
                 installed

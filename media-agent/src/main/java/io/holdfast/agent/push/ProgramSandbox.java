@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The restrictions on one run of a package's program. {@link #wrap} gives the command that runs it so; {@link SandboxMain} has the
- * kernel enforce it.
+ * The restrictions on one run of a package's program. {@link #wrap} returns the sandboxed command line, and {@link SandboxMain}
+ * has the kernel enforce the restrictions.
  *
- * @param read absolute paths below which it may read and run, where they exist
- * @param write those below which it may also write
- * @param location the job's own path, which must lead through no symlink; empty for none
- * @param restores whether it may write there
- * @param owners whether it may set modes and owners
+ * @param readablePaths absolute paths below which the program may read and execute; missing ones are ignored
+ * @param writablePaths paths below which it may also write
+ * @param location the job's source or target, which must not pass through a symlink; empty for none
+ * @param locationWritable true for a restore
+ * @param canSetOwners whether it may set modes and owners
  */
 record ProgramSandbox(
         List<String> read,
@@ -34,7 +34,7 @@ record ProgramSandbox(
         int files,
         List<String> command) {
 
-    /** The words of a manifest's program, of which the first is made absolute. */
+    /** Returns a manifest's command with the executable resolved to an absolute path. */
     static List<String> command(Path folder, List<String> words) {
         List<String> command = new ArrayList<>(words);
         command.set(
@@ -49,7 +49,10 @@ record ProgramSandbox(
         return System.getProperty("java.home", "");
     }
 
-    /** A small JVM that confines itself, and then becomes the program. A thread of the agent would pass that on to others. */
+    /**
+     * Returns the command of a small JVM that confines itself and then execs the program. Confining an agent thread instead
+     * would spread the restrictions to other threads.
+     */
     List<String> wrap() {
         Json json =
                 Json.object()
@@ -75,11 +78,11 @@ record ProgramSandbox(
                 "-cp",
                 place(SandboxMain.class) + File.pathSeparator + place(Json.class),
                 SandboxMain.class.getName(),
-                // In any locale, these are the bytes that arrive.
+                // Base64 keeps the argument intact in any locale.
                 Base64.getEncoder().encodeToString(json.print().getBytes(UTF_8)));
     }
 
-    /** The jar or folder of a class of the agent. A class that came out of an AOT cache may not know its code source. */
+    /** Returns the jar or folder that contains a class. Avoids the code source, which a class from an AOT cache may lack. */
     static String place(Class<?> type) {
         String file = "/" + type.getName().replace('.', '/') + ".class";
         String url = Objects.requireNonNull(type.getResource(file)).toString();
@@ -87,7 +90,7 @@ record ProgramSandbox(
         return Path.of(URI.create(root.replaceFirst("^jar:(.*)!$", "$1"))).toString();
     }
 
-    /** Reads the last word of {@link #wrap}. */
+    /** Parses the last argument of the command returned by {@link #wrap}. */
     static ProgramSandbox parse(String word) {
         JsonView json = Json.parse(new String(Base64.getDecoder().decode(word), UTF_8)).view();
         return new ProgramSandbox(

@@ -30,15 +30,14 @@ import org.slf4j.LoggerFactory;
  * agent always remains.
  *
  * <table>
- * <caption>What becomes of a pushed agent</caption>
- * <tr><td>it ends with {@value #AGAIN}</td><td>it has made way: the newest one is started</td></tr>
- * <tr><td>it does not say in time that it listens, or ends soon after</td><td>it has failed: the one before is started,
- * at last the installed one, which tells the cluster why</td></tr>
+ * <caption>Handling of a pushed agent's exit</caption>
+ * <tr><td>it ends with {@value #AGAIN}</td><td>upgrade: the newest agent is started</td></tr>
+ * <tr><td>it is not ready in time, or exits soon after</td><td>failure: starts the previous agent, or else the installed one, which tells the cluster why</td></tr>
  * <tr><td>it ends later</td><td>this process ends the same way, and its supervisor starts it again</td></tr>
  * </table>
  */
 public final class PushedAgentLauncher {
-    /** The exit code of an agent that has made way for another. */
+    /** The exit code with which an agent asks to be replaced by the newest installed one. */
     public static final int AGAIN = 75;
 
     private static final Logger log = LoggerFactory.getLogger(PushedAgentLauncher.class);
@@ -50,16 +49,20 @@ public final class PushedAgentLauncher {
     private static final Duration TO_STOP = Duration.ofSeconds(50);
 
     /**
-     * An agent that a launcher looks after.
+     * A running agent's link to its launcher.
      *
-     * @param sha256 of its package; empty for the one that was installed by hand
-     * @param restart ends it with {@link #AGAIN}; does not block
+     * @param sha256 the digest of its package; empty for the manually installed agent
+     * @param restart makes the agent exit with {@link #RESTART_EXIT_CODE}; does not block
      */
     public record Supervised(String sha256, Runnable restart) {}
 
-    /** The agent of this program. */
+    /** The agent built into the current process. */
     public interface Own {
-        /** Runs it until it ends. @return its exit code @throws IOException when it does not start */
+        /**
+         * Runs the agent until it stops, and returns its exit code.
+         *
+         * @throws IOException if it cannot start
+         */
         int run(String version, String sha256) throws IOException, InterruptedException;
     }
 
@@ -70,14 +73,18 @@ public final class PushedAgentLauncher {
     private @Nullable Process child;
     private boolean stops;
 
-    /** @param out gets what a pushed agent prints there */
+    /** @param out receives a pushed agent's standard output */
     public PushedAgentLauncher(Path config, Path dataDir, PrintStream out) {
         this.config = config.toAbsolutePath();
         this.dataDir = dataDir;
         this.out = out;
     }
 
-    /** Runs agents until one ends for good. @return its exit code @throws IOException when none starts */
+    /**
+     * Runs agents until one exits without asking for a restart, and returns its exit code.
+     *
+     * @throws IOException if no agent can start
+     */
     public int run(Own own) throws IOException, InterruptedException {
         String sha256 = System.getenv(PACKAGE);
         if (sha256 != null) {
@@ -98,7 +105,7 @@ public final class PushedAgentLauncher {
                 code = pushed.isPresent() ? run(pushed.get(), installed) : own.run(version, "");
                 failed.removeIf(_ -> pushed.isEmpty());
             } catch (IOException e) {
-                // No agent starts here, as when the port is taken: that is no package's fault.
+                // No agent can start (the port may be in use), so the packages are not at fault.
                 for (Unpacked one : failed) {
                     installed.forgive(one);
                 }
@@ -108,12 +115,12 @@ public final class PushedAgentLauncher {
         return code;
     }
 
-    /** A launcher that is killed closes its child's input. */
+    /** Exits when standard input closes, which means that the launcher has died. */
     private static void endWithLauncher() {
         try {
             System.in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
-            // The same.
+            // Treated like end of input.
         }
         System.exit(1);
     }
@@ -165,11 +172,15 @@ public final class PushedAgentLauncher {
         log.info("Starting {}", agent.manifest().title());
         Process started = builder.start();
         child = started;
-        System.gc(); // this process only waits from now on, and gives its heap back
+        System.gc(); // releases the heap, since this process only waits from now on
         return started;
     }
 
-    /** @return its exit code @throws IOException when it has failed */
+    /**
+     * Waits for a pushed agent to exit, and returns its exit code.
+     *
+     * @throws IOException if it fails to start, or fails soon after
+     */
     private int watch(Process agent) throws IOException, InterruptedException {
         CompletableFuture<Boolean> ready = new CompletableFuture<>();
         Thread.ofPlatform().daemon().name("pushed-agent").start(() -> relay(agent, ready));
@@ -188,7 +199,7 @@ public final class PushedAgentLauncher {
         return agent.waitFor();
     }
 
-    /** A service manager sends SIGTERM to all processes, and a terminal SIGINT. */
+    /** Whether the exit was a restart request, SIGTERM (a service manager signals all processes) or SIGINT from a terminal. */
     private static boolean isOrderly(int code) {
         return code == AGAIN || code == 128 + 15 || code == 128 + 2;
     }
@@ -203,7 +214,7 @@ public final class PushedAgentLauncher {
                 }
             }
         } catch (IOException e) {
-            // It has ended.
+            // The agent has exited.
         }
         ready.complete(false);
     }

@@ -20,16 +20,16 @@ import java.util.stream.LongStream;
  * it.
  *
  * <table>
- * <caption>What holds the program</caption>
+ * <caption>Confinement mechanisms</caption>
  * <tr><td>Landlock</td><td>files; from Linux 6.12 on also signals to others</td></tr>
- * <tr><td>capabilities</td><td>of root's, only those to read, or to write, files of other users</td></tr>
+ * <tr><td>capabilities</td><td>all dropped, except to read or write other users' files</td></tr>
  * <tr><td>seccomp</td><td>sockets, modes and owners, which Landlock does not know</td></tr>
  * <tr><td>rlimits</td><td>memory, open files, no core dump</td></tr>
  * </table>
  */
 @SuppressWarnings("restricted") // calls the C library
 public final class SandboxMain {
-    /** As of a shell that cannot run a program. */
+    /** The exit code of a shell that cannot execute a program. */
     private static final int NOT_RUN = 126;
 
     private static final boolean ARM = System.getProperty("os.arch", "").equals("aarch64");
@@ -45,13 +45,13 @@ public final class SandboxMain {
     private static final long TRUNCATE = 1 << 14;
     private static final long IOCTL_DEVICE = 1 << 15;
 
-    /** How many rights to files each version of Landlock knows, from the first on. */
+    /** The number of file access rights in each Landlock ABI version, starting at version 1. */
     private static final int[] RIGHTS = {13, 14, 15, 15, 16};
 
     private final Arena arena = Arena.global();
     private final MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
 
-    /** Calls any function of whole numbers: on these platforms, arguments that it does not take do no harm. */
+    /** Calls any C function with integer arguments. Surplus arguments are harmless on the supported platforms. */
     private final MethodHandle function =
             Linker.nativeLinker()
                     .downcallHandle(
@@ -63,7 +63,7 @@ public final class SandboxMain {
 
     private SandboxMain() {}
 
-    /** Takes the last word of {@link ProgramSandbox#wrap}. Returns only by ending the JVM. */
+    /** Expects the encoded sandbox from {@link ProgramSandbox#wrap}. Never returns. */
     public static void main(String[] args) {
         try {
             new SandboxMain().become(ProgramSandbox.parse(args[0]));
@@ -73,7 +73,7 @@ public final class SandboxMain {
         Runtime.getRuntime().halt(NOT_RUN);
     }
 
-    /** All of this binds the calling thread alone, and that is the one which becomes the program. */
+    /** Confines the calling thread, then execs the program from it. The restrictions apply to this thread only. */
     private void become(ProgramSandbox box) throws IOException {
         int landlock = call("syscall", 444, 0, 0, 1);
         if (landlock < 1) {
@@ -88,7 +88,7 @@ public final class SandboxMain {
         dropCapabilities(box);
         filterCalls(box, landlock);
         require("signals", call("sigprocmask", 2, longs(new long[16])));
-        require("close_range", call("syscall", 436, 3, 0xFFFFFFFFL, 4)); // at exec
+        require("close_range", call("syscall", 436, 3, 0xFFFFFFFFL, 4)); // close on exec
         require("Landlock", call("syscall", 446, rules));
         limit(4, 0); // core dumps
         limit(7, box.files());
@@ -114,7 +114,7 @@ public final class SandboxMain {
         return rules;
     }
 
-    /** @param exact whether it must be there, and lead through no symlink: a user might have put one in its way */
+    /** @param strict requires that the path exists and passes through no symlink, which a user could have planted */
     private void allow(int rules, String path, long rights, boolean exact) throws IOException {
         long how = longs(010000000 | 02000000, 0, exact ? 4 : 0); // O_PATH, O_CLOEXEC; NO_SYMLINKS
         int open = call("syscall", 437, -100, text(path), how, 24); // openat2
@@ -136,7 +136,7 @@ public final class SandboxMain {
         require(path, added);
     }
 
-    /** Without new privileges, not even root gets more at an exec than it has kept. */
+    /** With no_new_privs set, not even root regains the dropped capabilities at exec. */
     private void dropCapabilities(ProgramSandbox box) throws IOException {
         int keep = 1 << 2; // DAC_READ_SEARCH
         if (box.restores()) {
@@ -155,7 +155,7 @@ public final class SandboxMain {
     }
 
     private static List<Integer> forbidden(ProgramSandbox box, int landlock) {
-        // io_uring, which would do the rest unseen; the kernel's keys; files by handle
+        // io_uring (which bypasses this filter), the kernel keyring, and open_by_handle_at
         List<Integer> calls =
                 new ArrayList<>(
                         ARM ? List.of(425, 217, 218, 219, 265) : List.of(425, 248, 249, 250, 304));
@@ -183,7 +183,7 @@ public final class SandboxMain {
                         .add(instruction(0x15, 1, 0, ARM ? 0xC00000B7L : 0xC000003EL))
                         .add(refuse)
                         .add(instruction(0x20, 0, 0, 0)) // load the call's number
-                        .add(instruction(0x35, 0, 1, 0x40000000)) // of the x32 interface
+                        .add(instruction(0x35, 0, 1, 0x40000000)) // reject the x32 ABI
                         .add(refuse);
         for (int call : forbidden(box, landlock)) {
             program.add(instruction(0x15, 0, 1, call)).add(refuse);
@@ -197,7 +197,7 @@ public final class SandboxMain {
         return code | ifTrue << 16 | ifFalse << 24 | value << 32;
     }
 
-    /** Lowers a limit; one that is lower already stays. */
+    /** Lowers an rlimit to {@code max}, unless it is already lower. */
     private void limit(int resource, long most) throws IOException {
         MemorySegment now = arena.allocate(JAVA_LONG, 2);
         require("getrlimit", call("getrlimit", resource, now.address()));
@@ -214,7 +214,7 @@ public final class SandboxMain {
         return arena.allocateFrom(JAVA_LONG, values).address();
     }
 
-    /** @return what the function answers; its {@code errno}, negative, when it fails */
+    /** Calls a libc function and returns its result, or the negated {@code errno} on failure. */
     private int call(String name, long... arguments) {
         MemorySegment address = Linker.nativeLinker().defaultLookup().findOrThrow(name);
         long[] a = Arrays.copyOf(arguments, 5);

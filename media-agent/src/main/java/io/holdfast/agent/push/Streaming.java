@@ -10,16 +10,16 @@ import java.util.List;
  */
 public interface Streaming {
     /**
-     * Writes the stream of a backup: the same bytes for the same data.
+     * Writes the backup stream. Identical data must produce identical bytes.
      *
-     * @param parameters those of the manifest that the source has, as {@code word} or {@code key:value}
+     * @param parameters the source's parameters that the manifest declares, as {@code word} or {@code key:value}
      */
     void backup(String location, List<String> parameters, OutputStream stream) throws Exception;
 
     /**
-     * Reads the stream again, to its end.
+     * Restores from the stream, which must be read to its end.
      *
-     * @param overwrite whether what exists may be replaced
+     * @param overwrite whether existing data may be replaced
      */
     void restore(String location, List<String> parameters, boolean overwrite, InputStream stream)
             throws Exception;

@@ -25,7 +25,7 @@ public final class StreamingClassMain {
     public static void main(String[] args) {
         InputStream in = System.in;
         System.setIn(InputStream.nullInputStream());
-        System.setOut(System.err); // what a library prints is no part of the stream
+        System.setOut(System.err); // keeps library output out of the stream
         try {
             run(load(args[0]), List.of(args).subList(1, args.length), in);
         } catch (Throwable e) {
@@ -33,7 +33,7 @@ public final class StreamingClassMain {
             System.err.println(e + (e.getCause() == null ? "" : ": " + e.getCause()));
             System.exit(1);
         }
-        System.exit(0); // whatever threads it has left
+        System.exit(0); // even if the class left threads running
     }
 
     private static void run(Streaming method, List<String> words, InputStream in) throws Exception {
@@ -49,7 +49,10 @@ public final class StreamingClassMain {
         }
     }
 
-    /** Its loader has the JDK, the package's jars and {@link Streaming}. So no library of the agent is in its way. */
+    /**
+     * Instantiates the class in a loader that sees only the JDK, the package's jars and {@link Streaming}, so the agent's
+     * libraries cannot conflict with the package's.
+     */
     private static Streaming load(String name) throws IOException, ReflectiveOperationException {
         ClassLoader loader =
                 new URLClassLoader(jars(Path.of("")), ClassLoader.getPlatformClassLoader()) {
@@ -64,7 +67,7 @@ public final class StreamingClassMain {
         return loader.loadClass(name).asSubclass(Streaming.class).getConstructor().newInstance();
     }
 
-    /** All jars in a package's folder, by name. */
+    /** Returns all jars below a package's folder, sorted by path. */
     static URL[] jars(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder.toAbsolutePath())) {
             List<URL> jars = new ArrayList<>();

@@ -17,7 +17,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
 
-/** Reads what the program of a tree package writes for {@code list} and {@code read}; see PUSH.md. */
+/** Parses the output of a tree package's {@code list} and {@code read} commands; see PUSH.md. */
 final class TreeProgramOutput {
     private static final int MOST_LINE_BYTES = 1 << 16;
 
@@ -28,7 +28,7 @@ final class TreeProgramOutput {
             try {
                 JsonView item = Json.parse(line.get()).view();
                 String time = item.string("ModTime");
-                // Without a time, a file must never pass for unchanged.
+                // A file without a timestamp must never be considered unchanged.
                 Instant modified =
                         time.isEmpty() ? Instant.now() : OffsetDateTime.parse(time).toInstant();
                 if (item.bool("IsDir")) {
@@ -69,7 +69,7 @@ final class TreeProgramOutput {
         return new JobFailed("The method has not written the files that it was asked for");
     }
 
-    /** Empty at the end. */
+    /** Returns the next line, or empty at the end of the stream. */
     private static Optional<String> line(InputStream output) throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         int next = output.read();

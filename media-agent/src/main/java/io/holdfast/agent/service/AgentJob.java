@@ -22,13 +22,13 @@ final class AgentJob {
     private static final Logger log = LoggerFactory.getLogger(AgentJob.class);
     static final int LINES = 2000;
 
-    /** A piece of little content can have warnings without end, and the agent's disk is not. */
+    /** Limits a job's output to the agent's log, since a small crafted piece can cause enough warnings to fill the disk. */
     static final long MOST_LOGGED_CHARS = 16 << 20;
 
-    /** Of the lines that are kept: enough for all of them, unless a piece has made them long. */
+    /** Limits the size of the retained log. Reached only if a piece causes unusually long lines. */
     private static final long MOST_KEPT_CHARS = 1 << 20;
 
-    /** Progress is told so often also where there is none: whoever hears nothing knows that all is lost. */
+    /** Progress is sent at least this often even if unchanged, so that a watcher can treat silence as a failure. */
     private static final long SIGN_OF_LIFE = TimeUnit.SECONDS.toNanos(30);
 
     private final UUID id;
@@ -46,14 +46,14 @@ final class AgentJob {
         this.id = id;
     }
 
-    /** A job that has ended. */
+    /** Recreates a finished job from its stored outcome. */
     AgentJob(UUID id, JobStateStore.Finished finished) {
         this.id = id;
         this.lines.addAll(finished.log());
         this.outcome = finished.outcome();
     }
 
-    /** Makes it a job that ships a log: asked to stop, it completes. */
+    /** Marks this as a log shipping job, which completes normally when asked to stop. */
     void shipsLog() {
         isLog = true;
     }
@@ -92,7 +92,7 @@ final class AgentJob {
         notifyAll();
     }
 
-    /** The log as it is kept with the outcome; after this no line is added. */
+    /** Returns the log to store with the outcome. No line may be added afterwards. */
     synchronized List<LogLine> closeLog() {
         if (dropped > 0) {
             lines.add(
@@ -119,13 +119,13 @@ final class AgentJob {
         return outcome != null;
     }
 
-    /** The agent stops: the job ends as failed, not as cancelled. */
+    /** Stops the job for an agent shutdown. It ends as failed rather than cancelled. */
     void stop() {
         stopping = true;
         askToStop();
     }
 
-    /** Asks the job to stop. Where somebody wants it cancelled, before or after, nothing goes on with it. */
+    /** Asks the job to stop. A plain cancellation overrides a checkpoint request, whichever comes first. */
     synchronized void cancel(CancelRequest.Reason reason) {
         checkpointing =
                 reason == CancelRequest.Reason.CHECKPOINT
@@ -133,7 +133,7 @@ final class AgentJob {
         askToStop();
     }
 
-    /** Whether it was asked to stop because another job goes on with it. */
+    /** Whether the job was asked to stop so that a successor can continue it. */
     synchronized boolean isCheckpointing() {
         return checkpointing;
     }
@@ -142,7 +142,7 @@ final class AgentJob {
         return stopping;
     }
 
-    /** Waits until the job has ended. False when it did not in time. */
+    /** Waits for the job to end. Returns false on timeout. */
     synchronized boolean awaitEnd(long millis) throws InterruptedException {
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         while (outcome == null) {
@@ -155,13 +155,13 @@ final class AgentJob {
         return true;
     }
 
-    /** Where a watcher sees events. */
+    /** Receives a job's events. */
     interface Watcher {
-        /** Takes an event; blocks while there is no space; false when nobody listens any more. */
+        /** Delivers an event, blocking for flow control. Returns false if the watcher has disconnected. */
         boolean event(JobEvent event) throws InterruptedException;
     }
 
-    /** Tells all, in the calling thread, until the outcome or until nobody listens. */
+    /** Sends all events to the watcher on the calling thread, until the job ends or the watcher disconnects. */
     void watch(Watcher watcher, long periodMillis) throws InterruptedException {
         int told = 0;
         Progress last = Progress.getDefaultInstance();

@@ -20,13 +20,12 @@ import java.util.function.Supplier;
  * they started with. Thread-safe.
  */
 public final class AgentKeyring implements Supplier<ClientKeys> {
-    /** Holds the number of the last move, so that a node cannot undo a move by repeating an earlier one. */
+    /** Stores the number of the last domain move, so that a node cannot undo it by replaying an earlier one. */
     private static final String LAST_MOVE = "domain-move";
 
     private final Path identityDir;
     private volatile ClientKeys keys;
 
-    /** Reads the keys. @throws IOException as {@link ClientKeysFile#load} */
     public AgentKeyring(Path identityDir) throws IOException {
         this.identityDir = identityDir;
         this.keys = ClientKeysFile.load(identityDir);
@@ -38,9 +37,9 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
     }
 
     /**
-     * Follows a move, durably. Does nothing when the keys are of that domain already.
+     * Durably switches to the keys of the move's dedup domain. Does nothing if already in that domain.
      *
-     * @throws GeneralSecurityException when the move is outdated, or no administrator has signed it for this agent
+     * @throws GeneralSecurityException if the move is outdated, or not signed for this agent by an administrator
      */
     synchronized void follow(DomainMove move, TlsMaterial tls)
             throws GeneralSecurityException, IOException {

@@ -89,7 +89,7 @@ public final class AgentServer implements AgentMain.Program {
         }
     }
 
-    /** Runs this program's own agent, until it is stopped or makes way for another. */
+    /** Runs the agent in this process until it is stopped or restarts for an upgrade. */
     private static int serve(AgentConfig config, String version, String sha256, PrintStream out)
             throws IOException, InterruptedException {
         CountDownLatch makesWay = new CountDownLatch(1);
@@ -146,12 +146,10 @@ public final class AgentServer implements AgentMain.Program {
             this.lock = lock;
         }
 
-        /** The agent's identity. */
         public PeerIdentity identity() {
             return identity;
         }
 
-        /** Where it listens. */
         public Endpoint endpoint() {
             return endpoint;
         }
@@ -174,8 +172,8 @@ public final class AgentServer implements AgentMain.Program {
     /**
      * Starts an agent in this process.
      *
-     * @throws IOException in one line: an identity or epoch file that is unusable, a data folder that
-     *     another agent uses, an address that is taken
+     * @throws IOException with a one-line message if the identity or epoch file is unusable, or the data folder or address is
+     *     in use
      */
     public static Agent start(AgentConfig config) throws IOException {
         return start(config, InstantSource.system());

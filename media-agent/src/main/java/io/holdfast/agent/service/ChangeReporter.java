@@ -24,11 +24,11 @@ import java.util.Optional;
 /**
  * Runs a backup, and adds to its outcome how many files differ from the last backup of the same sources.
  *
- * @param earlier the headers of the client's backups that the ticket names, the preferred one first
- * @param baselines the other machine's last backups, if this one has taken over
+ * @param earlierHeaders the client's backups named in the ticket, in order of preference
+ * @param baselines after a failover, the last backups of the machine that this one replaces
  */
 record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> baselines) {
-    /** The comparison may take half as long as the backup has, or this long. */
+    /** The comparison may take half the backup's duration, but always at least this long. */
     private static final Duration MIN_TIME_LIMIT = Duration.ofSeconds(30);
 
     Outcome.Builder run(Method.Transfer backup, JobStorage storage, JobMonitor monitor)
@@ -43,7 +43,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> bas
             compare(storage, monitor, System.nanoTime() + limitNanos)
                     .ifPresent(outcome::setChanges);
         } catch (IOException | RuntimeException e) {
-            // The backup is committed, and must not fail for its statistics.
+            // The backup is committed; missing statistics must not fail it.
             monitor.say(
                     "",
                     "Not compared with the last backup, so not checked for ransomware: "
@@ -118,7 +118,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> bas
         return Optional.empty();
     }
 
-    /** Empty where this storage lacks it, as after a failover. */
+    /** Returns empty if the storage lacks the header, as can happen after a failover. */
     private static Optional<PieceHeader> header(FrameSource storage, ChunkId id)
             throws IOException {
         List<PieceHeader> found = new ArrayList<>();

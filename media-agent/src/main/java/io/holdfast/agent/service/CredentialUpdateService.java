@@ -28,7 +28,6 @@ public final class CredentialUpdateService extends CertificatesGrpc.Certificates
     private final RevocationList revocations;
     private final AgentKeyring keys;
 
-    /** With the identity that it renews, the list that this obeys, and the keys that a move changes. */
     public CredentialUpdateService(TlsMaterial tls, RevocationList revocations, AgentKeyring keys) {
         this.keys = keys;
         this.tls = tls;

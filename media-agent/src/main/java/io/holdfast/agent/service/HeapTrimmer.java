@@ -3,17 +3,17 @@ package io.holdfast.agent.service;
 import java.time.Duration;
 
 /**
- * Keeps the agent's heap near what it needs. The serial collector lets garbage fill the old generation up to {@code -Xmx} before it
- * collects there, and gives memory back only after such a collection. {@code agent.options} says how much.
+ * Keeps the agent's heap small. The serial collector lets garbage fill the old generation up to {@code -Xmx}, and releases
+ * memory only after a full collection. {@code agent.options} sets how much is released.
  */
 final class HeapTrimmer {
     private static final Duration INTERVAL = Duration.ofMillis(250);
     private static final long LEAST_GROWTH = 12 << 20;
 
-    /** Less allocation than this between two checks is no job. */
+    /** The agent counts as idle if it allocates less than this between two checks. */
     private static final long IDLE_BYTES = 256 << 10;
 
-    /** Five seconds. */
+    /** The number of consecutive idle checks (five seconds) that triggers a collection. */
     static final int IDLE_CHECKS = 20;
 
     private long sizeAfterCollection;

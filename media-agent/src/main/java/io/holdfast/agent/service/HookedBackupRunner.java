@@ -31,7 +31,7 @@ final class HookedBackupRunner {
     private final JobStateStore book;
     private final Semaphore hooking = new Semaphore(1, true);
 
-    /** @param book says in which backups the agent has died: what they are owed is done now, in the background */
+    /** Starts, in the background, the post-backup hooks of the backups that a crash interrupted. */
     HookedBackupRunner(HookRunner hooks, JobStateStore book) {
         this.hooks = hooks;
         this.book = book;
@@ -40,7 +40,7 @@ final class HookedBackupRunner {
         }
     }
 
-    /** What has to be done when the agent dies in this job. */
+    /** Encodes the post-backup hook to run if the agent crashes during this job; empty if there is none. */
     static byte[] owed(JobOrder order) {
         return order.getBackup().getRunAfter().isEmpty()
                 ? new byte[0]
@@ -55,12 +55,12 @@ final class HookedBackupRunner {
                         .toByteArray();
     }
 
-    /** A backup with the programs that its order names. */
+    /** Wraps a backup in the hooks that its order names. */
     JobTask with(UUID id, BackupOrder what, String source, JobTask work) {
         return with(id, what, source, work, outcome -> outcome.getState().name());
     }
 
-    /** A backup in this order: the program before, the snapshot, the program after, the reading, the snapshot's removal. */
+    /** Returns a task that runs, in order: pre-backup hook, snapshot, post-backup hook, backup, snapshot removal. */
     JobTask withSnapshot(
             UUID id,
             BackupOrder what,
@@ -72,14 +72,14 @@ final class HookedBackupRunner {
                     snapshot.take(monitor);
                     return Outcome.newBuilder();
                 };
-        // Not COMPLETED: a program that hears that may throw away what is not backed up yet.
+        // Not COMPLETED, which could make the hook discard data that is not backed up yet.
         JobTask frozen = with(id, what, source, taking, _ -> "SNAPSHOT");
         return monitor -> {
             Outcome.Builder outcome;
             boolean removed;
             try {
                 boolean afterFailed = frozen.perform(monitor).getAfterFailed();
-                book.begin(id, new byte[0]); // nothing is owed any more
+                book.begin(id, new byte[0]); // the hook has run, so no cleanup is pending
                 outcome = reading.perform(monitor);
                 if (afterFailed) {
                     afterFailed(outcome, what);
@@ -96,7 +96,7 @@ final class HookedBackupRunner {
         };
     }
 
-    /** @return whether all is well; else that is told */
+    /** Returns false, after logging a warning, if the removal fails. */
     private static boolean remove(Method.FromSnapshot snapshot, JobMonitor monitor) {
         try {
             snapshot.remove();
@@ -107,7 +107,7 @@ final class HookedBackupRunner {
         }
     }
 
-    /** @param state what the program after it is told of work that has not failed */
+    /** @param state gives the post-backup hook's {@code HOLDFAST_STATE} if the work succeeds */
     private JobTask with(
             UUID id,
             BackupOrder what,
@@ -129,7 +129,7 @@ final class HookedBackupRunner {
         };
     }
 
-    /** One at a time: what runs after one backup must not thaw what another one reads. */
+    /** Serializes hooked backups, so that one's post-backup hook cannot unfreeze data that another is reading. */
     private void await(JobMonitor monitor) throws IOException {
         try {
             while (!hooking.tryAcquire(200, TimeUnit.MILLISECONDS)) {
@@ -174,7 +174,7 @@ final class HookedBackupRunner {
                                 + " failed after it; the job's log says why");
     }
 
-    /** @return whether all is well; else that is told */
+    /** Returns false, after logging a warning, if the hook fails. */
     private boolean after(
             String program,
             Duration limit,
@@ -195,7 +195,7 @@ final class HookedBackupRunner {
         }
     }
 
-    /** What runs after a backup runs also when the agent had died in it: a database may stand frozen. */
+    /** Runs the post-backup hook of a backup that a crash interrupted, since a database may still be frozen. */
     private void thaw(UUID job, BackupOrder order, String source) {
         JobMonitor monitor =
                 new JobMonitor((level, who, what) -> log.warn("job {}: {}: {}", job, who, what));
@@ -221,7 +221,6 @@ final class HookedBackupRunner {
                 "HOLDFAST_LEVEL", order.getLevel());
     }
 
-    /** What runs after the backups in whose midst the agent died, before any other backup begins. */
     private void settle() {
         book.cutOff()
                 .forEach((job, owed) -> {

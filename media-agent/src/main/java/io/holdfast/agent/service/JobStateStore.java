@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An agent's durable job state: {@code JOB.running} while one runs, {@code JOB.outcome} until the server has acknowledged its end. A job
- * whose agent died is answered as failed. Thread-safe, one process at a time.
+ * whose agent died is reported as failed. Thread-safe, one process at a time.
  *
  * <pre>
  * outcome file = magic "HFJOB001"  u32 crc32c(rest)  rest = delimited JobEvent*, the last an outcome
@@ -48,18 +48,14 @@ public final class JobStateStore {
         this.folder = folder;
     }
 
-    /** How a job ended, and what it had to say. */
+    /** A finished job's log and outcome. */
     public record Finished(List<LogLine> log, Outcome outcome) {
-        /** Copies the list. */
         public Finished {
             log = List.copyOf(log);
         }
     }
 
-    /**
-     * Opens a folder, which is made when it is missing. Jobs that ran when the agent died are
-     * finished now: FAILED.
-     */
+    /** Opens the store, creating its folder if necessary. Jobs interrupted by a crash are recorded as FAILED. */
     public static JobStateStore open(Path folder) throws IOException {
         Files.createDirectories(folder);
         JobStateStore book = new JobStateStore(folder);
@@ -98,25 +94,24 @@ public final class JobStateStore {
     }
 
     /**
-     * Notes durably that a job runs.
+     * Durably records that a job is running.
      *
-     * @param owed what has to be done when the agent dies meanwhile, see {@link #cutOff}; empty for nothing
+     * @param cleanup returned by {@link #pendingCleanups} if the agent crashes during the job; empty for none
      */
     public void begin(UUID job, byte[] owed) throws IOException {
         DurableFile.write(file(job, RUNNING), owed);
     }
 
-    /** Jobs that ran when the agent died, and what is owed to them, until {@link #settled}. */
+    /** Returns the cleanups of jobs interrupted by a crash. Each is returned after every restart until {@link #markCleanedUp}. */
     public Map<UUID, byte[]> cutOff() {
         return Collections.unmodifiableMap(cutOff);
     }
 
-    /** Nothing is owed to a job any more. */
     public void settled(UUID job) throws IOException {
         Files.deleteIfExists(file(job, OWED));
     }
 
-    /** Notes durably how a job ended. */
+    /** Durably records a job's log and outcome. */
     public void finish(UUID job, List<LogLine> lines, Outcome outcome) throws IOException {
         ByteArrayOutputStream events = new ByteArrayOutputStream();
         for (LogLine line : lines) {
@@ -136,7 +131,7 @@ public final class JobStateStore {
         Files.deleteIfExists(file(job, RUNNING));
     }
 
-    /** How a job ended; empty when it is unknown here. A damaged record is answered as FAILED. */
+    /** Returns a job's outcome, or empty if the job is unknown. A damaged file is reported as FAILED. */
     public Optional<Finished> outcome(UUID job) throws IOException {
         byte[] bytes;
         try {

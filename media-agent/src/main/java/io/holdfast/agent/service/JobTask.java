@@ -4,8 +4,8 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
 
-/** The work that a job runs when its turn comes. */
+/** The work of a job, run once the job leaves the queue. */
 interface JobTask {
-    /** Does it, and says how it ended; what it throws is a failure. */
+    /** Runs the job and returns its outcome. An exception fails the job. */
     Outcome.Builder perform(JobMonitor monitor) throws IOException;
 }

@@ -72,7 +72,11 @@ final class JobTaskFactory {
         this.copies = new OwnerRestoreFolders(options, children);
     }
 
-    /** The work of an order. @throws RuntimeException that tells the caller what is wrong with it */
+    /**
+     * Creates the task for an order.
+     *
+     * @throws RuntimeException with a message for the caller if the order is invalid
+     */
     JobTask work(UUID id, JobOrder order, Epoch epoch) {
         return switch (order.getWhatCase()) {
             case BACKUP -> backup(id, order, order.getBackup(), epoch);
@@ -155,7 +159,7 @@ final class JobTaskFactory {
                 : hooked.with(id, what, input.location(), naming(storage, work));
     }
 
-    /** A storage that is lost is named, with what to do, instead of told in gRPC's words. */
+    /** Wraps a task to replace raw gRPC errors with a message that names the storage and says what to do. */
     private static JobTask naming(Endpoint storage, JobTask work) {
         return monitor -> {
             try {
@@ -186,7 +190,7 @@ final class JobTaskFactory {
                         + " does not answer. Data already stored is kept. Start it, or fix the connection, then run the job again; only missing data is sent");
     }
 
-    /** The methods that serve an input now, each with its version. */
+    /** Returns the names and versions of the methods that handle an input. */
     private String versions(Identifier input) {
         return Source.methodsOf(input).stream()
                 .flatMap(name -> methods.named(name).stream())
@@ -241,7 +245,7 @@ final class JobTaskFactory {
         return naming(storage, work);
     }
 
-    /** A session in which the pieces of an order to find can be read. */
+    /** Opens a storage session for reading the pieces named in the store's ticket. */
     JobStorage session(FindStore store, Epoch epoch) throws IOException {
         TicketBody ticket = JobTickets.read(store.getTicket());
         Endpoint storage = requireStorage(Identifier.parse(store.getInput()), "input");
@@ -280,7 +284,7 @@ final class JobTaskFactory {
         }
     }
 
-    /** What opens a piece: the client's own keys, or what another one has granted. */
+    /** Returns the key for a piece: from another client's grant if there is one, otherwise from this client's keys. */
     PieceKey key(boolean granted, Grant grant) {
         return granted
                 ? ReadGrantCrypto.key(grant, options.tls())
@@ -319,7 +323,7 @@ final class JobTaskFactory {
         Endpoint named = identifier.endpoint();
         boolean anyHost = here.host().equals("0.0.0.0") || here.host().equals("::");
         boolean samePort = named.port().equals(here.port());
-        // A host name may well be this address; only two different addresses are certainly wrong.
+        // A host name may resolve to this address, so reject only two different IP addresses.
         boolean sameHost =
                 anyHost
                         || !named.isAddress()

@@ -93,13 +93,14 @@ import org.slf4j.LoggerFactory;
 /**
  * The MediaAgent gRPC service: identifies the agent and runs the jobs that nodes order. Thread-safe.
  *
- * <p>A job runs in threads of its own and outlives the stream that ordered it. Its outcome is durable
- * before anybody sees it, and stays until it is acknowledged; ordering the same job again attaches to
- * it, or answers its outcome, also after a restart of the agent. At most {@value #RUNNING_JOBS} jobs
- * run at once, and as many restores of other clients' pieces, which may never end; further ones wait, except those that ship WAL; beyond {@value #OPEN_JOBS} an order is answered UNAVAILABLE.
+ * <p>A job runs on its own threads and outlives the call that ordered it. Its outcome is made durable before it is reported,
+ * and is kept until acknowledged. Repeating an order attaches to the job or returns its outcome, even after a restart.
  *
- * <p>Orders are accepted only from peers of role {@code node} and in the present epoch; the job then carries the epoch of its order
- * to the storage, which refuses it when it has become stale.
+ * <p>At most {@value #RUNNING_JOBS} jobs run at once, plus as many restores of other clients' pieces, which might never end.
+ * Further jobs queue, except for WAL shipping. Beyond {@value #OPEN_JOBS} open jobs, orders fail with UNAVAILABLE.
+ *
+ * <p>Orders are accepted only from peers of role {@code node} in the current epoch. A job passes its order's epoch to the
+ * storage, which rejects it once it is stale.
  */
 public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         implements AutoCloseable {
@@ -128,17 +129,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     /**
      * The agent's identity and settings.
      *
-     * @param identity of its certificate
-     * @param listen where it is reached; an order's identifiers must name it. With a host like {@code
-     *     0.0.0.0} only the port counts
-     * @param guard highest epoch accepted
-     * @param alarms told what only an attacker does
-     * @param tls the agent's certificate and key, which open grants
-     * @param keys what the client's backups are sealed with now
-     * @param storage gives a channel to the storage of an id at an endpoint; it is not closed here
-     * @param dataDir folder of its own
-     * @param workers threads of a job
-     * @param childHeapBytes of each process that reads another client's piece
+     * @param listen the agent's address, which an order's identifiers must name; for a wildcard host, only the port must match
+     * @param guard tracks the highest accepted epoch
+     * @param tls the agent's certificate and key, which also open grants
+     * @param keys the client's current encryption keys
+     * @param storageChannels returns a channel for a storage's endpoint and id; this service does not close it
+     * @param workers the number of threads per job
+     * @param childHeapBytes the heap limit of each process that reads another client's piece
      */
     public record Options(
             PeerIdentity identity,
@@ -154,12 +151,11 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             String version,
             InstantSource clock) {}
 
-    /** A service for files, their snapshots and databases; jobs that ran when the agent died are finished now. */
+    /** Creates a service with the built-in methods. Jobs interrupted by a crash are recorded as failed. */
     public MediaAgentService(Options options) throws IOException {
         this(options, List.of());
     }
 
-    /** A service that has these methods besides those for files. */
     public MediaAgentService(Options options, List<Method> others) throws IOException {
         this.options = options;
         this.check =
@@ -195,7 +191,6 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         this.listener = new PackageReceiver(host, options.tls(), methods, new OpenJobs());
     }
 
-    /** What takes pushed methods. */
     PackageReceiver listener() {
         return listener;
     }
@@ -299,7 +294,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 });
     }
 
-    /** The job of an order: the one that runs, the one that ended, or a new one. */
+    /** Returns the running or finished job with the order's id, or starts a new one. */
     private synchronized AgentJob jobOf(JobOrder order, Epoch epoch) throws IOException {
         UUID id = WireCodec.uuid(order.getJob(), "job id");
         AgentJob known = jobs.get(id);
@@ -365,7 +360,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         try {
             book.finish(job.id(), job.closeLog(), built);
         } catch (IOException e) {
-            // Told all the same; after a restart of the agent it would be answered as failed.
+            // Still reported; after an agent restart the job would be reported as failed.
             log.error("outcome of job {} is not durable: {}", job.id(), e.getMessage());
         }
         job.end(built);
@@ -446,11 +441,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 });
     }
 
-    /** @return whether it was running */
+    /** Cancels a job, and returns whether it was running. */
     private synchronized boolean cancel(UUID id, CancelRequest.Reason reason) throws IOException {
         AgentJob job = jobs.get(id);
         if (job == null && book.outcome(id).isEmpty()) {
-            // Its order may be on the way, or wait at the server: it must find that it is over.
+            // The order may still be in flight or queued at the node; the outcome keeps it from
+            // starting.
             Outcome.Builder over =
                     reason == CancelRequest.Reason.CHECKPOINT
                             ? checkpointed()
@@ -576,7 +572,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 throws IOException, InterruptedException;
     }
 
-    /** Answers a node's call from a thread of its own. */
+    /** Authorizes a streaming call and serves it on a new thread. */
     private <T> void stream(
             String what,
             RequestContext context,
@@ -612,7 +608,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         }
     }
 
-    /** A failure of the storage, in words that reach the caller. */
+    /** Maps a storage or job failure to an error whose message reaches the caller. */
     private static Throwable told(Exception e) {
         return switch (e) {
             case RemoteException.Refused refused ->
@@ -649,7 +645,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         reply.onCompleted();
     }
 
-    /** Stops running jobs and waits, bounded, until their outcomes (failed) are durable. */
+    /** Stops the running jobs, and waits a limited time for their failed outcomes to become durable. */
     @Override
     public void close() {
         List<AgentJob> open;

@@ -63,15 +63,15 @@ final class OwnerRestoreFolders {
     private final Supplier<ClientKeys> keys;
     private final InstantSource clock;
 
-    /** One at a time: each reckons with the room that it has found. */
+    /** Serializes restores, since each relies on the free space that it measured at its start. */
     private final Semaphore turn = new Semaphore(1, true);
 
     /**
-     * One folder.
+     * A restored folder.
      *
-     * @param of where the pieces of its client are stored: the same for each test of that client
-     * @param program may be empty
-     * @param inode of the folder that it is in: a path may be made to lead elsewhere
+     * @param source the storage location of the client's pieces, which is the same for all tests of a client
+     * @param program the test hook; may be empty
+     * @param parentInode identifies the parent folder, in case its path is later redirected
      */
     private record Copy(
             UUID job,
@@ -129,7 +129,7 @@ final class OwnerRestoreFolders {
         this.clock = options.clock();
     }
 
-    /** What a method does for a restore, with all that a copy needs around it; unchanged when it is none. */
+    /** Adds folder management and verification to an owner's restore. Returns any other restore unchanged. */
     Method.Transfer around(Identifier input, Method.Restore restore, Method.Transfer writing) {
         Optional<String> kind = restore.output().param("copy");
         if (kind.isEmpty()) {
@@ -159,7 +159,7 @@ final class OwnerRestoreFolders {
         }
     }
 
-    /** Refuses, also in a dry run, a copy that lacks its folder or its program. */
+    /** Refuses the restore, even in a dry run, if the target exists or its parent folder or hook is missing. */
     private void requirePossible(Identifier output) throws IOException {
         Path target = Path.of(output.location());
         Path above = Objects.requireNonNullElse(target.getParent(), target);
@@ -179,7 +179,7 @@ final class OwnerRestoreFolders {
         }
     }
 
-    /** Makes room, and notes the folder before it is there. */
+    /** Deletes obsolete copies, and records the new folder before it is created. */
     private Copy begin(String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
             throws IOException {
         requirePossible(restore.output());
@@ -251,7 +251,7 @@ final class OwnerRestoreFolders {
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began - worked));
     }
 
-    /** Logs under each database's source what was proved of it. One that does not load fails the test. */
+    /** Test-loads each database dump and logs the result. A dump that does not load fails the test. */
     private void loadDumps(
             Method.Restore restore,
             Path target,
@@ -292,10 +292,10 @@ final class OwnerRestoreFolders {
         }
     }
 
-    /** A folder stays while its program fails: something may still be mounted in it. */
+    /** Deletes a copy, unless its {@code remove} hook fails: something may still be mounted in the folder. */
     private void remove(Copy copy, JobMonitor monitor) {
         try {
-            // What an earlier test's program says may be of another owner's system by now.
+            // Keep the hook's output out of the job's log: an earlier test may be another owner's.
             run(copy, "remove", new JobMonitor((_, who, what) -> log.info("{}: {}", who, what)));
             Path target = Path.of(copy.target());
             Path above = Objects.requireNonNull(target.getParent());
@@ -304,7 +304,7 @@ final class OwnerRestoreFolders {
             }
             Files.delete(note(copy));
         } catch (IOException e) {
-            log.warn("The copy in {} stays: {}", copy.target(), e.getMessage());
+            log.warn("Cannot delete the copy in {}: {}", copy.target(), e.getMessage());
             monitor.warn(
                     "The copy in "
                             + copy.target()
@@ -328,7 +328,7 @@ final class OwnerRestoreFolders {
                 try {
                     all.add(Copy.parse(Files.readString(file)));
                 } catch (FormatException | NumberFormatException e) {
-                    log.warn("{} cannot be read, so its copy stays: {}", file, e.getMessage());
+                    log.warn("{} cannot be read, so its copy is not deleted: {}", file, e.getMessage());
                 }
             }
         }

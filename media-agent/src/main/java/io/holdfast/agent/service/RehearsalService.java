@@ -54,32 +54,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Rehearsal service of an agent: sample restores into a folder that is thrown away. Serve it to {@link #ROLES} alone. It has
- * neither the agent's job state nor its epoch, so a rehearsal changes nothing that production reads; it takes one sample at a time.
- * Thread-safe.
+ * The agent's Rehearsal service: restores samples, one at a time, into a temporary folder. Must be served to {@link #ROLES}
+ * only. It has no access to the agent's job state or epoch, so a rehearsal cannot affect production. Thread-safe.
  */
 public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
-    /** Whom to serve this to. */
+    /** The roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.REHEARSAL);
 
     private static final Logger log = LoggerFactory.getLogger(RehearsalService.class);
     private static final int MAX_PROBLEMS = 20;
 
-    /** What a file or folder counts for beside its content: a block, and its inode's part of a disk. */
+    /** The estimated disk overhead of a file or folder: one block plus its inode's share. */
     private static final int ENTRY_BYTES = 8192;
 
     private final Options options;
     private final Semaphore one = new Semaphore(1);
 
     /**
-     * Who this agent is.
+     * The agent's identity and settings.
      *
-     * @param identity of its certificate
-     * @param keys what the client's backups are sealed with
-     * @param storage gives a channel to the storage of a sandbox, of an id, at an endpoint; it has a
-     *     certificate of {@link #ROLES}
-     * @param folder for restored samples, of this service alone, in the agent's folder; emptied when it starts
-     * @param workers threads of a restore
+     * @param storageChannels returns a channel for the endpoint and id of a sandbox's storage, whose role is in {@link #ROLES}
+     * @param folder a subfolder of the agent's folder reserved for samples; emptied at startup
+     * @param workers the number of threads per restore
      */
     public record Options(
             PeerIdentity identity,
@@ -88,13 +84,13 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
             Path folder,
             int workers) {}
 
-    /** A service; what an agent that died left of a sample is removed. What cannot be removed hinders samples alone. */
+    /** Removes any sample left by a crash. A failure to do so is only logged, since it affects nothing but rehearsals. */
     public RehearsalService(Options options) {
         this.options = options;
         try {
             TreeRemoval.remove(options.folder().toAbsolutePath());
         } catch (IOException e) {
-            log.warn("What a rehearsal left in {} stays: {}", options.folder(), e.getMessage());
+            log.warn("Cannot delete a rehearsal's leftover files in {}: {}", options.folder(), e.getMessage());
         }
     }
 
@@ -122,7 +118,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 (ServerCallStreamObserver<SampleReply>) replies;
         Sample sample = new Sample();
         call.setOnCancelHandler(sample::cancel);
-        // Off the call's thread, which has to hear that the caller hung up.
+        // Leave the call's thread free to deliver a cancellation.
         Thread.ofVirtual()
                 .name("rehearsal-sample")
                 .start(
@@ -145,9 +141,9 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
 
     private static void fail(ServerCallStreamObserver<SampleReply> call, Exception e) {
         if (call.isCancelled() || e instanceof CancellationException) {
-            log.info("a rehearsal's sample was given up: its caller is gone");
+            log.info("a rehearsal's sample was cancelled: the caller disconnected");
         } else if (e instanceof RemoteException.Refused storage) {
-            // What the sandbox's storage said is as certain to our caller.
+            // A definite refusal by the sandbox's storage is definite for the caller too.
             call.onError(
                     RpcErrors.status(
                             storage.code(),
@@ -187,8 +183,8 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                     coming ->
                             folder.toFile().getUsableSpace() - coming < quarter
                                     || RestoreSpaceBudget.at(folder).inodes() < 0);
-            // It takes the rights of what was backed up, perhaps for everybody: those of this
-            // folder stay.
+            // Use a subfolder: the target gets the backup's permissions, and this folder must stay
+            // private.
             return sample.run(order, folder.resolve("sample"));
         } finally {
             try {
@@ -200,14 +196,14 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
     }
 
     /**
-     * How many files and folders a sample may make. It leaves half of what is free: stand-ins may share a machine, and what a
-     * backup has told is its client's word.
+     * Returns how many files and folders a sample may create. Half of the free space is reserved, since stand-ins may share a
+     * machine and a backup's size is only declared by its client.
      */
     private static long roomForEntries(Told told, Path folder) throws IOException {
         long free = Files.getFileStore(folder).getUsableSpace();
         long room = free / 2 - JobMonitor.MORE_BYTES;
         long entries = told.getBytes() > room ? 0 : (room - told.getBytes()) / ENTRY_BYTES;
-        if (entries / 2 <= told.getFiles()) { // folders are not told of
+        if (entries / 2 <= told.getFiles()) { // folders are not declared
             throw RpcErrors.status(
                     ErrorDetail.Code.FULL,
                     "A sample of %d bytes in %d files does not fit into half of the %d bytes that are free at %s"

@@ -5,12 +5,12 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.transport.wire.RpcErrors;
 
-/** A stream of replies that waits until there is room. */
+/** A gRPC reply stream that blocks the sender for flow control. */
 final class ReplyStream<T> {
     private final ServerCallStreamObserver<T> call;
     private boolean gone;
 
-    /** Is cancelled when nobody listens any more. */
+    /** Cancelled when the caller disconnects. */
     final JobMonitor monitor = new JobMonitor((_, _, _) -> {});
 
     ReplyStream(ServerCallStreamObserver<T> call) {
@@ -29,7 +29,7 @@ final class ReplyStream<T> {
         notifyAll();
     }
 
-    /** False when nobody listens any more. */
+    /** Sends a message once the call is ready. Returns false if the caller has disconnected. */
     synchronized boolean send(T message) throws InterruptedException {
         while (!gone && !call.isReady()) {
             wait(1_000);

@@ -38,12 +38,12 @@ final class RoamingConnection implements AutoCloseable {
     private final Runnable cutOthers;
     private List<Endpoint> saved;
 
-    /** The addresses of this machine from which it reaches the nodes. */
+    /** The local addresses from which the nodes are reached. */
     private volatile Set<InetAddress> sources = Set.of();
 
     /**
-     * @param port where the agent listens, on loopback
-     * @param cutOthers closes the agent's connections to storages, which are dead when these are
+     * @param port the agent's loopback port
+     * @param closeStorageChannels run before redialling, since the connections to storages are then dead too
      */
     RoamingConnection(AgentConfig config, TlsMaterial tls, int port, Runnable cutOthers)
             throws IOException {
@@ -83,7 +83,7 @@ final class RoamingConnection implements AutoCloseable {
         }
     }
 
-    /** Asks the routing table; nothing is sent. */
+    /** Looks up the source address in the routing table, without sending a packet. */
     private static Stream<InetAddress> sourceFor(Endpoint server) {
         try (DatagramSocket probe = new DatagramSocket()) {
             probe.connect(new InetSocketAddress(server.host(), server.requirePort()));

@@ -33,17 +33,17 @@ import java.util.function.Supplier;
  * Handles {@code READ:SETTINGS} and {@code WRITE:SETTINGS} on a device, for an authenticated node. Not thread-safe.
  *
  * <table>
- * <caption>Whose settings a device takes</caption>
+ * <caption>Settings that a device accepts</caption>
  * <tr><th>piece</th><th>who must have signed</th><th>tag</th></tr>
  * <tr><td>its own</td><td>nobody: only its own secret opens it</td><td>any</td></tr>
  * <tr><td>another's, by a grant</td><td>an operator</td><td>the device's own</td></tr>
  * <tr><td>another's, by a group's order</td><td>an operator, within seven days, and after the last order that the
- *     device has obeyed</td><td>as the order's rules say</td></tr>
+ *     device has applied</td><td>as the order's rules say</td></tr>
  * </table>
  */
 public final class DeviceSettingsHandler {
 
-    /** How far the operator's clock may be ahead. A wrong one would else bar all later orders. */
+    /** How far ahead the operator's clock may be. Without a limit, one future-dated order would block all later ones. */
     private static final Duration AHEAD = Duration.ofDays(1);
 
     private final Supplier<ClientKeys> keys;
@@ -51,38 +51,40 @@ public final class DeviceSettingsHandler {
     private final OrderStore memory;
     private final InstantSource clock;
 
-    /** The device's own key, and whom it believes. */
+    /** The device's identity and key, and the verification of operators' signatures. */
     public interface Trust {
-        /** The client that its certificate names. */
+        /** Returns the client named in the device's certificate. */
         UUID client();
 
-        /** The key in its certificate. */
+        /** Returns the key agreement for the device's certificate. */
         GroupRestoreOrderCrypto.Agreement key();
 
-        /** What an order says. @throws WrongKey unless an operator has signed it */
+        /**
+         * Verifies an order and returns its terms.
+         *
+         * @throws WrongKey unless an operator has signed it
+         */
         GroupRestoreOrderCrypto.Terms verify(GroupOrder order) throws WrongKey;
 
-        /** What opens the piece of an operator's grant. */
+        /** Returns the piece key from an operator's grant. */
         PieceKey open(Grant grant);
     }
 
-    /** Keeps the last order that was accepted, through a loss of power. */
+    /** Durably stores the last accepted group order. */
     public interface OrderStore {
-        /** Empty before the first one. */
+        /** Returns the last accepted order, if any. */
         Optional<Obeyed> last() throws IOException;
 
-        /** Durable when it returns. */
         void keep(Obeyed order) throws IOException;
     }
 
     /**
-     * A group's order that the device has accepted.
+     * A group order that the device has accepted.
      *
-     * @param changed whether that has changed its settings
+     * @param changed whether the order changed the settings
      */
     public record Obeyed(UUID job, Instant end, boolean changed) {}
 
-    /** A device with the keys of its client. */
     public DeviceSettingsHandler(
             Supplier<ClientKeys> keys, Trust trust, OrderStore memory, InstantSource clock) {
         this.keys = keys;
@@ -91,7 +93,7 @@ public final class DeviceSettingsHandler {
         this.clock = clock;
     }
 
-    /** Answers the tag, and for a backup the sealed settings. */
+    /** Returns the device's tag and, for a backup, its sealed settings. */
     public ReadSettingsReply read(ReadSettingsRequest request, SettingsAdapter adapter)
             throws IOException {
         require(request.getIdentifier(), "READ");
@@ -101,7 +103,8 @@ public final class DeviceSettingsHandler {
             CatalogRecord ordered =
                     WireCodec.record(
                             WireCodec.uuid(request.getPiece(), "backup id"), request.getFields());
-            // Else a node could have the device seal a header in the name of a reference device.
+            // Otherwise a node could make this device seal a header that impersonates a reference
+            // device.
             if (!ordered.client().equals(keys.get().client())) {
                 throw new IOException(
                         "This device is client "
@@ -115,7 +118,7 @@ public final class DeviceSettingsHandler {
         return reply.build();
     }
 
-    /** Writes settings, where the table of this class allows it and they are others than the device has. */
+    /** Writes the settings if they are authorized (see the class comment) and differ from the current ones. */
     public WriteSettingsReply write(WriteSettingsRequest request, SettingsAdapter adapter)
             throws IOException {
         require(request.getIdentifier(), "WRITE");
@@ -207,7 +210,7 @@ public final class DeviceSettingsHandler {
         } catch (RemoteException e) {
             throw e;
         } catch (IOException e) {
-            return false; // settings that are lost or spoilt are what a restore is for
+            return false; // unreadable settings must not prevent a restore
         }
     }
 

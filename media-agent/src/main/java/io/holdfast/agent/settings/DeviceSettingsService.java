@@ -42,8 +42,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * The Settings service of an agent that manages a device. The file {@code settings.json} in the agent's data folder says where the
- * settings are; no order does. It is read at each call. Thread-safe: one call at a time reaches the device.
+ * The Settings service of an agent that manages a device. The settings are located by {@code settings.json} in the agent's data
+ * folder, read on every call, and never by an order. Thread-safe: calls to the device are serialized.
  */
 public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
     /** The roles that may call this service. */
@@ -56,7 +56,6 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
     private final Path config;
     private final ReentrantLock turn = new ReentrantLock(true);
 
-    /** @param dataDir the agent's own folder */
     public DeviceSettingsService(
             TlsMaterial tls,
             Supplier<ClientKeys> keys,
@@ -162,7 +161,8 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
             throw new RemoteException.Unavailable("This agent is stopping", e);
         }
         try {
-            // Within the turn: a call that has waited must not write behind one of a later epoch.
+            // Checked under the lock, so that a waiting call cannot write after one of a later
+            // epoch.
             check.accept(context);
             return call.on(SettingsAdapterFactory.load(config));
         } finally {
@@ -170,7 +170,7 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
         }
     }
 
-    /** A failure of a {@link DeviceSettingsHandler}, as its caller must understand it. */
+    /** Maps a {@link DeviceSettingsHandler} failure to a gRPC status: unavailable, outcome unknown, or refused. */
     public static StatusRuntimeException told(Exception e) {
         String message = String.valueOf(e.getMessage());
         return switch (e) {

@@ -37,20 +37,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads and writes the settings in a folder, such as {@code /etc/chrony}: files, folders and symlinks, with their nine permission
- * bits and the names of their owners. The folder itself is the setting with the empty name.
+ * Reads and writes the settings in a folder, such as {@code /etc/chrony}: files, folders and symlinks, with their nine
+ * permission bits and owner names. The folder itself is the setting with the empty name.
  *
- * <p>A restore builds the new folder in a closed one beside the old, and then renames both. So a program finds all the old
- * settings or all the new ones, and nobody can swap a path while root writes. The next call finishes what a loss of power
- * has interrupted. Only root and the agent's user may write in the folder's parent.
+ * <p>A restore builds the new folder in a private sibling folder and swaps it in by renaming, so programs never see a mix of
+ * old and new settings, and nobody can swap a path while root writes. The next call completes a swap interrupted by power loss.
+ * Only root and the agent's user may have write access to the folder's parent.
  *
- * @param keep names of files at the top that are this one device's own, as its keys: neither backed up nor replaced
+ * @param keepRules match device-specific top-level files, such as keys, which are neither backed up nor replaced
  */
 record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFactory.Tag finder)
         implements SettingsAdapter {
     private static final int DEEPEST = 16;
 
-    /** From the highest bit of a mode to the lowest. */
+    /** Ordered from the highest mode bit to the lowest. */
     private static final List<PosixFilePermission> BITS = List.of(PosixFilePermission.values());
 
     private Path work() {
@@ -63,7 +63,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         return finder.get();
     }
 
-    /** Where the old folder was moved away, the new one is whole. All else is a leftover. */
+    /** Completes an interrupted swap and deletes the work folder. If the old folder was moved away, the new one is complete. */
     private void settle() throws IOException {
         if (Files.exists(work().resolve("old"), NOFOLLOW_LINKS)
                 && Files.exists(work().resolve("new"), NOFOLLOW_LINKS)
@@ -91,7 +91,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         }
     }
 
-    /** Goes from the descriptor of each folder, and follows no symlink. */
+    /** Collects the settings through folder descriptors, without following symlinks. */
     private final class Walk {
         final SortedMap<String, Setting> found = new TreeMap<>();
         private long bytes;
@@ -193,7 +193,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         }
     }
 
-    /** Each name stands once, and in a folder that came before it: so none leads out, or through a symlink. */
+    /** Requires unique names, each in an earlier folder, so that no path escapes the tree or passes through a symlink. */
     private static void requireTree(List<Setting> settings) throws IOException {
         if (settings.isEmpty()
                 || !settings.getFirst().getName().isEmpty()
@@ -241,7 +241,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         }
     }
 
-    /** Gives a file or a folder to its owner, and makes it durable. */
+    /** Sets the owner and mode of a file or folder, and syncs it to disk. */
     private static void finish(Path path, Setting setting) throws IOException {
         if (setting.getKind() == Setting.Kind.LINK) {
             return;

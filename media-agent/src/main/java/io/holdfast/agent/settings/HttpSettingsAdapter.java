@@ -26,11 +26,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a device with a REST interface: each is the body of one URL, read by GET and written by PUT or POST.
- * A piece chooses among the URLs by name, and cannot name another one. Redirections are not followed.
+ * The settings of a device with a REST interface: each is the body of one URL, read by GET and written by PUT or POST. A backup
+ * can refer only to the configured URLs, by name. Redirects are not followed.
  *
- * @param keep fields at the top of a JSON body that are this one device's own, as its serial number or address. A
- *     backup leaves them out, and a restore sends those that the device has
+ * @param keepFields device-specific top-level JSON fields, such as a serial number. A backup omits them, and a restore sends
+ *     the device's current values
  */
 record HttpSettingsAdapter(
         Transport line,
@@ -38,7 +38,7 @@ record HttpSettingsAdapter(
         List<String> keep,
         SettingsAdapterFactory.Tag finder)
         implements SettingsAdapter {
-    /** How the device is spoken to. */
+    /** Sends HTTP requests to the device. */
     record Transport(String verb, Map<String, String> headers) {
         private static final int PATIENCE_MILLIS = 5_000;
 
@@ -102,7 +102,7 @@ record HttpSettingsAdapter(
                     : new RemoteException.Unavailable(message, null);
         }
 
-        /** At most one byte more than settings may have, also from a device that sends them drop by drop. */
+        /** Reads a response until it ends or exceeds the size limit. An overall timeout guards against a very slow sender. */
         private static byte[] read(InputStream in) throws IOException {
             long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
             ByteArrayOutputStream all = new ByteArrayOutputStream();
@@ -119,7 +119,7 @@ record HttpSettingsAdapter(
         }
     }
 
-    /** The tag at a URL: the whole body, or the values of some fields of its JSON, with spaces between them. */
+    /** Returns a reader of the tag at a URL: the whole body, or the given JSON fields joined by spaces. */
     static SettingsAdapterFactory.Tag tagAt(Transport line, URI url, List<String> fields) {
         return () -> {
             byte[] body = line.get(url);
@@ -194,7 +194,7 @@ record HttpSettingsAdapter(
         }
     }
 
-    /** A body whose fields to keep are those of {@code own}. */
+    /** Returns the body with its device-specific fields replaced by those in {@code deviceFields}. */
     private byte[] withOwn(String name, byte[] body, Map<String, Json> own) throws IOException {
         if (keep.isEmpty()) {
             return body;
@@ -214,6 +214,6 @@ record HttpSettingsAdapter(
         } catch (FormatException e) {
             // Its message would quote settings, which no server may read.
         }
-        throw new IOException("'" + name + "' is no JSON object, so it has no fields to choose");
+        throw new IOException("'" + name + "' is not a JSON object, so its fields cannot be selected");
     }
 }

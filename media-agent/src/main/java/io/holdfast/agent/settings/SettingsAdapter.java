@@ -12,13 +12,13 @@ public interface SettingsAdapter {
     /** Returns the tag that identifies the kind of device. */
     String tag() throws IOException;
 
-    /** The settings, sorted by name; without what is this one device's own. */
+    /** Returns the settings sorted by name, excluding device-specific values. */
     List<Setting> read() throws IOException;
 
     /**
-     * Replaces the settings, durably. Leaves the tag, and what is this one device's own.
+     * Durably replaces the settings, preserving the tag and device-specific values.
      *
-     * @param settings untrusted: from some device's {@link #read}, or forged by an attacker
+     * @param settings untrusted: from any device's {@link #read}, or forged by an attacker
      */
     void write(List<Setting> settings) throws IOException;
 }

@@ -31,7 +31,6 @@ import java.util.stream.Stream;
  * </pre>
  */
 public final class SettingsAdapterFactory {
-    /** Its name in the agent's data folder. */
     static final String FILE = "settings.json";
 
     private static final int MAX_BYTES = 1 << 16;
@@ -47,14 +46,17 @@ public final class SettingsAdapterFactory {
         String get() throws IOException;
     }
 
-    /** The adapter of a file. @throws IOException saying what is wrong with it */
+    /**
+     * Creates the adapter that a file configures.
+     *
+     * @throws IOException if the file is missing or invalid
+     */
     static SettingsAdapter load(Path file) throws IOException {
         try {
             return parse(text(file));
 
         } catch (NoSuchFileException e) {
-            // No example here: a node shows an agent's double quotes as single ones, which are no
-            // JSON.
+            // No inline example: nodes turn double quotes in an agent's message into single ones.
             throw new IOException(
                     "There is no "
                             + file
@@ -77,7 +79,11 @@ public final class SettingsAdapterFactory {
         }
     }
 
-    /** The adapter of a text; touches nothing. @throws FormatException naming the key that is wrong */
+    /**
+     * Creates the adapter that a JSON text configures, without any I/O.
+     *
+     * @throws FormatException naming the invalid key
+     */
     public static SettingsAdapter parse(String text) {
         JsonView config = Json.parse(text).view();
         if (config.has("folder") == config.has("urls")) {
@@ -145,7 +151,7 @@ public final class SettingsAdapterFactory {
         }
         Path file = path(config.get("tagFile"));
         return () -> {
-            // A tag is no secret, so no symlink must lead root to a file that is one.
+            // Tags are public, so a symlink must not trick root into reading a secret file.
             try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
                 return TextFiles.firstLine(in.readNBytes(1024)).strip();
             }
@@ -166,7 +172,7 @@ public final class SettingsAdapterFactory {
                 return path.normalize();
             }
         } catch (InvalidPathException e) {
-            // Said below.
+            // Reported below.
         }
         throw value.refuse("an absolute path");
     }
@@ -180,7 +186,7 @@ public final class SettingsAdapterFactory {
                 return url;
             }
         } catch (URISyntaxException e) {
-            // Said below.
+            // Reported below.
         }
         throw value.refuse("a URL of http or https; a password belongs in 'headers'");
     }

@@ -9,15 +9,15 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Decides from two manifests whether a machine has all that the client's other machine last had in a source. A missing file counts against
- * it: nothing shows whether that was deleted or never arrived.
+ * Decides from two manifests whether a source on this machine is at least as new as in the last backup of the client's other
+ * machine. A missing file counts as outdated, since a deletion cannot be told from a file that never arrived.
  */
 public final class BaselineCheck implements TreeDiff.Sink {
     private final long baselineMicros;
     private final boolean allowAdded;
     private final boolean allowChanged;
 
-    /** Ends the comparison at the first difference that counts. */
+    /** Aborts the comparison at the first outdated entry. */
     private static final class Behind extends IOException {}
 
     private BaselineCheck(long baselineMicros, boolean allowAdded, boolean allowChanged) {
@@ -26,13 +26,13 @@ public final class BaselineCheck implements TreeDiff.Sink {
         this.allowChanged = allowChanged;
     }
 
-    /** @param allowChanged whether a file may differ that was modified after the baseline */
+    /** @param allowChanged whether files modified after the baseline may differ */
     public static boolean isUpToDate(
             PieceReader baseline, PieceReader made, String source, boolean allowChanged)
             throws IOException {
         Optional<ManifestEntry> before = entry(baseline, source);
         Optional<ManifestEntry> after = entry(made, source);
-        // The files of a dump are dated by its job, so only equal content proves anything.
+        // A dump's files carry the job's time, so only their content can be compared.
         boolean hasTimes = !Source.isNamed(source) || Source.parse(source).isTree();
         if (before.isEmpty()
                 || after.isEmpty()

@@ -19,7 +19,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
     private final BooleanSupplier mustStop;
     private final ChangeCounts.Builder counts = ChangeCounts.newBuilder();
 
-    // Content ids: a file that is removed here and added there was renamed.
+    // Content ids. An id that is both removed and added indicates a rename.
     private final LongStream.Builder removed = LongStream.builder();
     private final LongStream.Builder addedPlain = LongStream.builder();
     private final LongStream.Builder addedEncrypted = LongStream.builder();
@@ -33,7 +33,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
     }
 
     /**
-     * @param looksEncrypted of a path in the newer backup
+     * @param looksEncrypted tests a path of the newer backup
      * @param mustStop ends the comparison with partial counts
      */
     public static ChangeCounts count(
@@ -73,7 +73,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
         }
     }
 
-    /** Ransomware may have put the file's time back, or it may always have looked like this. */
+    /** Marks the counts as partial if the file looks encrypted: it may be unchanged, or ransomware may have reset its mtime. */
     @Override
     public void assumedSame(byte[] path) throws IOException {
         if (mustStop.getAsBoolean()) {
@@ -107,7 +107,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
                 .build();
     }
 
-    /** Pairs added ids with equal ones of the sorted {@code gone}, and notes those in {@code matched}. */
+    /** Matches added ids against the sorted {@code removedIds}, marks those in {@code matched}, and counts the rest. */
     private static long countUnmatched(LongStream.Builder added, long[] gone, BitSet matched) {
         long unmatched = 0;
         int next = 0;

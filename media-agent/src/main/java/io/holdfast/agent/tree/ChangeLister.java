@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Answers an order to compare: one page of changes, then the totals of all. */
+/** Serves a request to compare two backups: sends one page of changes, then the totals of all changes. */
 public final class ChangeLister implements TreeDiff.Sink {
     private final CompareOrder order;
     private final Consumer<CompareReply> replies;

@@ -25,12 +25,15 @@ import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
-/** Answers an order to download. It uses the JDK's zip, which has neither modes nor links, because the agent carries no archive library. */
+/**
+ * Streams a file, or a folder as a zip, for download. The agent has no archive library, so this uses the JDK's zip, which
+ * supports neither modes nor links.
+ */
 public final class DownloadWriter implements TreeDiff.Sink {
     private static final int REPLY_BYTES = 256 << 10;
     private static final int MOST_NAMED = 1_000;
 
-    /** A zip's directory stays in the heap until its end. */
+    /** The heap reserved per entry, since a zip's directory stays in memory until the end. */
     private static final int ENTRY_HEAP_BYTES = 1 << 10;
 
     private final PieceReader piece;
@@ -45,7 +48,7 @@ public final class DownloadWriter implements TreeDiff.Sink {
         this.top = top;
     }
 
-    /** Sends what a verified permit names. */
+    /** Sends the file or folder named by a verified permit. */
     public static void run(
             DownloadPermit permit, PieceReader piece, Consumer<DownloadReply> replies)
             throws IOException {
@@ -74,7 +77,7 @@ public final class DownloadWriter implements TreeDiff.Sink {
         out.flush();
     }
 
-    /** After a failure the zip is not closed, so that no unpacker takes it for whole. */
+    /** Writes a folder as a zip. On failure the zip is left unfinished, so that it cannot be mistaken for a complete one. */
     private void write(ManifestEntry folder, List<String> omissions) throws IOException {
         zip.setLevel(Deflater.BEST_SPEED);
         TreeDiff.walk(piece, folder, this);

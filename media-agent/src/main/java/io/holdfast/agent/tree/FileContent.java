@@ -20,7 +20,7 @@ import java.util.Objects;
  * read far into a file decodes all chunks before it. Not thread-safe.
  */
 public final class FileContent {
-    /** Chunks that one request fetches. */
+    /** The number of chunks per request during sequential reads. */
     private static final int READ_AHEAD = 8;
 
     private static final int COPY_BYTES = 256 << 10;
@@ -40,7 +40,7 @@ public final class FileContent {
     private byte[] chunk = new byte[0];
     private int chunkIndex = -1;
 
-    /** For an entry of type FILE. */
+    /** @param file an entry of type FILE */
     public FileContent(PieceReader piece, ManifestEntry file) {
         this.piece = piece;
         this.file = file;
@@ -57,7 +57,7 @@ public final class FileContent {
         }
     }
 
-    /** Fills {@code into} with the bytes from {@code from} on, as far as the file goes. */
+    /** Fills {@code into} starting at offset {@code from}, stopping at the end of the file. */
     public void read(long from, ByteBuffer into) throws IOException {
         try {
             for (long position = from; into.hasRemaining() && position < file.size(); ) {
@@ -141,7 +141,7 @@ public final class FileContent {
         chunkIndex = index;
     }
 
-    /** Damage further on must not fail a read that does not need it. */
+    /** Fetches {@code count} frames, or only the first if that fails: damage in the read-ahead must not fail the read. */
     private List<byte[]> fetch(int first, int count) throws IOException {
         List<Reference> content = file.content();
         try {

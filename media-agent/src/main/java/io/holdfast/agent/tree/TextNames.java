@@ -10,7 +10,7 @@ import java.util.List;
 public final class TextNames {
     private TextNames() {}
 
-    /** A name in UTF-8 as it is; any other as {@link PathEscaper} spells it. */
+    /** Decodes a name as UTF-8, or escapes it with {@link PathEscaper} if it is not valid UTF-8. */
     public static String of(byte[] name) {
         return Utf8.isWellFormed(name) ? new String(name, UTF_8) : PathEscaper.of(name);
     }
@@ -22,7 +22,7 @@ public final class TextNames {
                 .toList();
     }
 
-    /** The same without backslashes. Windows takes them for separators, with which a name could lead out of the target. */
+    /** Like {@link #of}, but encodes backslashes, which Windows treats as separators that could escape the target folder. */
     public static String inZip(byte[] path) {
         return of(path).replace("\\", "%5C");
     }

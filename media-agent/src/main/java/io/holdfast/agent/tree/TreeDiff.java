@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Compares two trees of backups in order of names. A folder, or a part of a large one, whose manifest node is the same in both is not read. */
+/** Compares two backup trees in name order. Skips any folder, or part of a large one, with the same manifest node in both. */
 public final class TreeDiff {
     private static final byte[] TOP = {};
 
@@ -31,37 +31,37 @@ public final class TreeDiff {
     public enum Kind {
         ADDED,
         REMOVED,
-        /** In type, content or link target. */
+        /** The type, content or link target differs. */
         CHANGED,
-        /** In mode, owner, time, flags or extended attributes alone. */
+        /** Only the mode, owner, time, flags or extended attributes differ. */
         METADATA
     }
 
     /**
      * One entry that differs.
      *
-     * @param path below the compared folders; empty for these themselves
-     * @param before absent when it was added
-     * @param after absent when it was removed
+     * @param path relative to the compared folders; empty for the folders themselves
+     * @param before null if the entry was added
+     * @param after null if the entry was removed
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     public record Change(
             Kind kind, byte[] path, @Nullable ManifestEntry before, @Nullable ManifestEntry after) {
-        /** The entry as it was last. */
+        /** Returns the newer entry, or the older one if it was removed. */
         public ManifestEntry entry() {
             return Objects.requireNonNull(after == null ? before : after);
         }
     }
 
-    /** Takes the changes, a folder before what is in it. */
+    /** Receives the changes, each folder before its contents. */
     public interface Sink {
         /** May throw to end the comparison. */
         void accept(Change change) throws IOException;
 
-        /** A file counts as unchanged by its size and time alone, because its chunks cannot be compared. */
+        /** Called for a file assumed unchanged from its size and time, because its chunks cannot be compared. */
         default void assumedSame(byte[] path) throws IOException {}
 
-        /** The list of this folder cannot be read to its end; the comparison goes on behind it. */
+        /** Called for a folder whose listing is damaged. The comparison continues after that folder. */
         void damaged(byte[] path, String why) throws IOException;
     }
 
@@ -99,7 +99,7 @@ public final class TreeDiff {
         this.sink = sink;
     }
 
-    /** Compares an entry of each piece, and all below them; one that is absent counts as not there. */
+    /** Recursively compares an entry of each piece. A null entry means that the path does not exist in that piece. */
     public static void compare(
             PieceReader older,
             @Nullable ManifestEntry before,
@@ -110,13 +110,13 @@ public final class TreeDiff {
         new TreeDiff(older, newer, sink, true).run(before, after);
     }
 
-    /** Compares two whole pieces for a caller who may not read content. A file that would have to be read is judged by its attributes. */
+    /** Compares two whole pieces without reading content. Where the manifests are inconclusive, file attributes decide. */
     static void compareManifests(PieceReader older, PieceReader newer, Sink sink)
             throws IOException {
         compareManifests(older, older.root(), newer, newer.root(), sink);
     }
 
-    /** As above, for an entry of each piece. */
+    /** Recursively compares an entry of each piece without reading content. */
     static void compareManifests(
             PieceReader older,
             ManifestEntry before,
@@ -127,7 +127,7 @@ public final class TreeDiff {
         new TreeDiff(older, newer, sink, false).run(before, after);
     }
 
-    /** Under another key or chunking, equal files have different chunks. */
+    /** Whether both pieces use the same key and chunking, so that equal files have equal chunks. */
     static boolean haveComparableChunks(PieceReader older, PieceReader newer) {
         return older.header().domain().equals(newer.header().domain())
                 && older.header().chunking().equals(newer.header().chunking());
@@ -241,7 +241,7 @@ public final class TreeDiff {
         }
     }
 
-    /** A long list of chunks has other nodes with lengths than without. */
+    /** Compares chunk by chunk, since equal lists have different manifest nodes if only one records lengths. */
     private static boolean hasSameChunks(ManifestEntry was, ManifestEntry is) {
         try {
             return was.holes().equals(is.holes()) && was.content().equals(is.content());
