@@ -18,29 +18,33 @@ import java.util.TreeMap;
 public record AbsentMember(String node, State state, Instant since, String obstacle) {
     private static final String KEY = "absent.";
 
-    /** How far the rebuild of its share is. */
+    /** The progress of rebuilding the member's share of the chunks. */
     public enum State {
-        /** It begins when the member has been away for {@link DeviceResource#rebuildAfter}. */
+        /** The rebuild starts once the member has been absent for {@link DeviceResource#rebuildAfter}. */
         WAITING,
-        /** It cannot begin. */
+        /** The rebuild cannot start. */
         BLOCKED,
-        /** It has begun or ended: the pool goes on without this member, although its device names it. */
+        /** The rebuild has started or finished: the pool runs without this member, though the device lists it. */
         EVICTED,
-        /** It has ended, and the member answers again with its old store. */
+        /** The rebuild has finished, and the member is reachable again with its old store. */
         RETURNED;
 
-        /** As it is stored. */
+        /** Returns the lower-case name that is stored in the resource. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** Whether the pool's next maps leave it out. */
+    /** Whether future pool maps exclude this member. */
     public boolean isEvicted() {
         return state == State.EVICTED || state == State.RETURNED;
     }
 
-    /** Those of a pool's resource, by node. @throws FormatException naming the key */
+    /**
+     * Reads the absent members from a pool resource, sorted by node.
+     *
+     * @throws FormatException if a field is invalid
+     */
     public static List<AbsentMember> of(Resource pool) {
         return new TreeMap<>(pool.info())
                 .entrySet().stream()
@@ -62,7 +66,7 @@ public record AbsentMember(String node, State state, Instant since, String obsta
         }
     }
 
-    /** A resource from {@link PoolResource#toResource}, with these members added. */
+    /** Returns a copy of a resource from {@link PoolResource#toResource} that lists these absent members. */
     public static Resource addTo(Resource pool, List<AbsentMember> members) {
         Map<String, String> info = new TreeMap<>(pool.info());
         for (AbsentMember one : members) {

@@ -19,9 +19,9 @@ import java.util.stream.Stream;
  * @param program present for a program: its name in each node's folder {@code data/hooks}
  * @param severity the minimum that is reported
  * @param owner if present, restricts it to this owner's clients
- * @param group the same for a group
+ * @param group if present, restricts it to this group's clients
  * @param gather how long events are batched into one message
- * @param ownersAt where data owners may have their own messages sent this way: domains of mail, and beginnings of URLs
+ * @param ownersAt the mail domains and URL prefixes to which data owners may have their own alerts sent
  */
 public record AlertResource(
         String name,
@@ -67,11 +67,11 @@ public record AlertResource(
             Pattern.compile("[\\w.+=&'/-]{1,64}@[A-Za-z0-9.-]{1,253}");
     private static final Pattern DOMAIN = Pattern.compile("[a-z0-9-]+(\\.[a-z0-9-]+)+");
 
-    /** It ends with a slash, so what follows cannot name another host. */
+    /** A URL prefix must end with a slash, so that what follows cannot change the host. */
     private static final Pattern URL_START =
             Pattern.compile("https?://[a-z0-9.-]{1,253}(:\\d{1,5})?/([\\w.~-]+/){0,20}");
 
-    /** No way up, however it is spelled. */
+    /** Rejects path traversal, whether written as ".." or percent-encoded. */
     private static final Pattern URL_REST =
             Pattern.compile(
                     "(?![^?]*\\.\\.)[\\w~=:@+,/.-]{1,400}(\\?(?!.*%(?!\\p{XDigit}{2}))[\\w~=&:@+,/.%-]{1,600})?");
@@ -82,12 +82,11 @@ public record AlertResource(
     private static final int MOST_READERS = 50;
     private static final int SMTPS_PORT = 465;
 
-    /** Copies the list. */
     public AlertResource {
         ownersAt = List.copyOf(ownersAt);
     }
 
-    /** The one of {@link #ownersAt} that allows a mail address or a URL of a data owner's choice; empty when none does. */
+    /** Returns the entry of {@link #ownersAt} that permits a data owner's mail address or URL, if any. */
     public Optional<String> allowing(String to) {
         return ownersAt.stream()
                 .filter(place ->
@@ -99,43 +98,41 @@ public record AlertResource(
                 .findFirst();
     }
 
-    /** How a message travels. */
+    /** The delivery channel. */
     public enum Via {
-        /** By SMTP. */
         MAIL,
-        /** As Holdfast's own JSON, by HTTP. */
+        /** Posts Holdfast's own JSON format over HTTP. */
         WEBHOOK,
-        /** To an incoming webhook of Slack. */
         SLACK,
-        /** To the webhook of a workflow of Microsoft Teams. */
+        /** Posts to a Microsoft Teams workflow webhook. */
         TEAMS,
-        /** To a program of the node. */
+        /** Runs a hook program on the node. */
         PROGRAM
     }
 
-    /** How bad something is, the worst first. */
+    /** The severity of a problem, most severe first. */
     public enum Severity {
-        /** Data is not protected as it should be, now. */
+        /** Data is currently not protected as required. */
         CRITICAL,
-        /** It can wait for the morning. */
+        /** The problem can wait until the next working hours. */
         WARNING
     }
 
-    /** How the line to a mail server is protected. */
+    /** How the connection to the mail server is encrypted. */
     public enum Tls {
-        /** It begins in clear, and goes on with TLS or not at all. */
+        /** Connects in plain text, then requires an upgrade to TLS. */
         STARTTLS,
         /** TLS from the first byte. */
         IMPLICIT,
-        /** Not at all; no password travels so. */
+        /** No encryption, and therefore no login. */
         NONE
     }
 
     /**
-     * How mail is sent.
+     * SMTP settings.
      *
-     * @param to bare addresses
-     * @param user who logs in at the server, if anybody
+     * @param to recipient addresses, without display names
+     * @param user the login name at the server, if any
      * @param oauth present if the user logs in with an access token instead of a password
      */
     public record Mail(
@@ -145,17 +142,15 @@ public record AlertResource(
             Tls tls,
             Optional<String> user,
             Optional<OAuth> oauth) {
-        /** Copies the list. */
         public Mail {
             to = List.copyOf(to);
         }
 
-        /** Without OAuth. */
         public Mail(List<String> to, String from, Endpoint smtp, Tls tls, Optional<String> user) {
             this(to, from, smtp, tls, user, Optional.empty());
         }
 
-        /** The same settings with one other recipient. */
+        /** Returns a copy whose only recipient is the given one. */
         public Mail onlyTo(String recipient) {
             return new Mail(List.of(recipient), from, smtp, tls, user, oauth);
         }
@@ -164,12 +159,11 @@ public record AlertResource(
     /** The OAuth 2.0 client that gets access tokens for the mail server. The alert's secret is its client secret. */
     public record OAuth(String tokenUrl, String clientId, String scope) {}
 
-    /** Whether it cannot send without a secret: a password, or the URL of a webhook. */
+    /** Whether sending requires a secret: a password or a webhook URL. */
     public boolean needsSecret() {
         return mail.map(m -> m.user().isPresent()).orElse(via != Via.PROGRAM);
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static AlertResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.ALERT);
         Via via = choice(info, "via", info.text("via"), Via.values());
@@ -317,12 +311,12 @@ public record AlertResource(
         return all[words.indexOf(text)];
     }
 
-    /** A choice as it is written: {@code slack}. */
+    /** Returns the lower-case name of an enum constant, such as {@code slack}. */
     public static String word(Enum<?> choice) {
         return choice.name().toLowerCase(Locale.ROOT);
     }
 
-    /** The resource in its stored form. What is not set stays so: TLS follows the port. */
+    /** Validates the resource and returns its stored form. Unset fields stay unset, so TLS keeps following the port. */
     static Resource checked(Resource resource) {
         AlertResource alert = of(resource);
         var _ = AlertTimes.of(resource);

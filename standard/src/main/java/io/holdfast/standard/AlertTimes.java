@@ -15,7 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a resource of type {@code alert} sends by the clock: reminders and reports.
+ * The schedule of an {@code alert} resource's reminders and reports.
  *
  * @param remind after how long open problems are sent again; empty for never
  * @param report how often the administrator's report is sent; empty for never
@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  */
 public record AlertTimes(
         Optional<Duration> remind, Optional<Report> report, LocalTime at, ZoneId zone) {
-    /** Its fields in the resource. Release 0.2 has none of them. */
+    /** The resource fields that hold these settings. Unknown to release 0.2. */
     public static final List<String> FIELDS = List.of("remind", "report", "reportAt");
 
     private static final String OFF = "off";
@@ -32,13 +32,11 @@ public record AlertTimes(
 
     /** How often a report is sent. */
     public enum Report {
-        /** Every day. */
         DAILY,
-        /** On Mondays. */
+        /** Sent every Monday. */
         WEEKLY
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static AlertTimes of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.ALERT);
         String at = info.optional("reportAt").orElse("07:00");
@@ -80,7 +78,7 @@ public record AlertTimes(
         };
     }
 
-    /** The day of the newest report that is due by now; empty without reports. */
+    /** Returns the date of the latest report due by {@code now}; empty if reports are off. */
     public Optional<LocalDate> reportDue(Instant now) {
         LocalDate today = LocalDate.ofInstant(now, zone);
         LocalDate day =

@@ -8,16 +8,16 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * One link of the audit log's chain. In the cluster state, on disk and in an export it is the same line of JSON, whose last field,
- * {@code hash}, is the SHA-256 of the line without that field. Each line names the hash of the one before, so the newest hash
- * proves them all.
+ * An entry in the audit log's hash chain. In the cluster state, on disk and in an export it is the same line of JSON, whose
+ * last field, {@code hash}, is the SHA-256 of the line without that field. Each line includes the previous line's hash, so the
+ * newest hash authenticates them all.
  *
- * @param number its place, from 1
- * @param previous hash of the entry before; {@link #START} for the first
- * @param entered when it entered the cluster state, by the leader's clock
- * @param epoch in which it entered
- * @param carriedBy the node that brought it from a chain which a failover left behind; else empty
- * @param noted what it says
+ * @param number position in the log, from 1
+ * @param previous hash of the previous entry; {@link #START} for the first
+ * @param entered when it was committed to the cluster state, by the leader's clock
+ * @param epoch the epoch in which it was committed
+ * @param carriedBy the node that recovered it from a chain abandoned by a failover; otherwise empty
+ * @param noted the audited action
  */
 public record AuditEntry(
         long number,
@@ -26,20 +26,20 @@ public record AuditEntry(
         String epoch,
         String carriedBy,
         NotedDeed noted) {
-    /** Stands for the hash before the first entry. */
+    /** The {@code previous} hash of the first entry. */
     public static final String START = "0".repeat(64);
 
-    /** The log is kept, proved and sent in parts of so many entries. Parts count from 0. */
+    /** Entries per part, the unit in which the log is stored, verified and transferred. */
     public static final int PART = 500;
 
     private static final int END_CHARS = end(START).length();
 
-    /** The part that has the entry of this number. */
+    /** Returns the zero-based index of the part that contains the given entry. */
     public static long partOf(long number) {
         return Math.floorDiv(number - 1, PART);
     }
 
-    /** With its hash. */
+    /** Returns the entry as one line of JSON, including its hash. */
     public String line() {
         String body =
                 noted.fields()
@@ -53,19 +53,19 @@ public record AuditEntry(
         return body.substring(0, body.length() - 1) + end(sha256(body));
     }
 
-    /** How a line with this hash ends. */
+    /** Returns the JSON suffix of a line that has this hash. */
     public static String end(String hash) {
         return ",\"hash\":\"" + hash + "\"}";
     }
 
-    /** The hash that a line claims to have; empty when it is too short for one. */
+    /** Returns the hash stated in a line, unverified; empty if the line is too short. */
     public static String hashOf(String line) {
         return line.length() < END_CHARS
                 ? ""
                 : line.substring(line.length() - 2 - START.length(), line.length() - 2);
     }
 
-    /** Reads {@link #line}; empty when it is none, or not what its own hash says. */
+    /** Parses the output of {@link #line}; empty if it is malformed or does not match its hash. */
     public static Optional<AuditEntry> read(String line) {
         if (line.length() <= END_CHARS
                 || !line.endsWith(
@@ -87,7 +87,7 @@ public record AuditEntry(
         }
     }
 
-    /** Why a line is not the entry of this number after this hash; empty when it is. */
+    /** Verifies a line's hash, entry number and previous hash, and returns the problem, if any. */
     public static Optional<String> flaw(String line, long number, String previous) {
         Optional<AuditEntry> entry = read(line);
         if (entry.isEmpty()) {

@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
  * @param excludeCaches whether folders that hold a CACHEDIR.TAG are excluded
  * @param excludeLarger larger files are excluded, in bytes
  * @param snapshot whether the sources are read from a snapshot
- * @param runBefore name of a program in the agent's folder {@code hooks}, without whose success there is no backup
- * @param runAfter the same for afterwards, however the backup has ended
- * @param runLimit how long each of them may take
+ * @param runBefore name of a program in the agent's folder {@code hooks} that must succeed before the backup starts
+ * @param runAfter name of a hook that runs after the backup, whatever its outcome
+ * @param runLimit the timeout of each hook
  * @param bandwidth bytes that the agent may send in a second
- * @param quota bytes that it may send within 30 days, in the place of its policy's
+ * @param quota bytes that the agent may send within 30 days; overrides the policy's quota
  */
 public record BackupRules(
         List<String> exclude,
@@ -32,7 +32,7 @@ public record BackupRules(
         Duration runLimit,
         Optional<Long> bandwidth,
         Optional<Long> quota) {
-    /** How long a program may take when nothing is said. */
+    /** The default timeout of a hook. */
     public static final Duration RUN_LIMIT = Duration.ofHours(1);
 
     private static final int MOST_PATTERNS = 500;
@@ -49,7 +49,7 @@ public record BackupRules(
     private static final String RUN_LIMIT_KEY = "runLimit";
     private static final String BANDWIDTH = "bandwidth";
 
-    /** The info fields that hold them. */
+    /** The resource fields that hold the rules. */
     static final List<String> FIELDS =
             List.of(
                     EXCLUDE,
@@ -63,7 +63,7 @@ public record BackupRules(
                     BANDWIDTH,
                     PolicyResource.QUOTA);
 
-    /** Everything, at once. */
+    /** The defaults: no exclusions, snapshot, hooks or limits. */
     public static final BackupRules NONE =
             new BackupRules(
                     List.of(),
@@ -77,7 +77,6 @@ public record BackupRules(
                     Optional.empty(),
                     Optional.empty());
 
-    /** Checks every field, and copies the list. */
     public BackupRules {
         exclude = List.copyOf(exclude);
         if (exclude.size() > MOST_PATTERNS) {
@@ -103,7 +102,7 @@ public record BackupRules(
         }
     }
 
-    /** Refuses what is no mere name of a program. @throws FormatException saying what is */
+    /** Throws a {@link FormatException} unless {@code name} is a bare file name, without path or arguments. */
     public static void requireProgram(String name) {
         if (!PROGRAM.matcher(name).matches()) {
             throw new FormatException(

@@ -7,10 +7,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.stream.Stream;
 
 /**
- * The hours in which the backups of a schedule begin, as in {@code 22:00-06:00}. A backup that has begun goes on after them.
+ * The hours in which a schedule's backups may start, as in {@code 22:00-06:00}. Running backups continue past the end.
  *
- * @param opens in the schedule's zone
- * @param closes on the next day, unless it is later than {@code opens}
+ * @param opens the start, in the schedule's time zone
+ * @param closes the end; on the next day unless it is later than {@code opens}
  */
 public record BackupWindow(LocalTime opens, LocalTime closes) {
     /** Reads two times of day with a dash or "to" between them. @throws FormatException for anything else */
@@ -32,7 +32,7 @@ public record BackupWindow(LocalTime opens, LocalTime closes) {
         return Letters.lower(time).contains("m");
     }
 
-    /** When the window closes that has opened at this time. */
+    /** Returns the closing time of the window that opened at {@code opened}. */
     public ZonedDateTime end(ZonedDateTime opened) {
         return opened.toLocalDate()
                 .plusDays(closes.isAfter(opens) ? 0 : 1)
@@ -40,7 +40,7 @@ public record BackupWindow(LocalTime opens, LocalTime closes) {
                 .atZone(opened.getZone());
     }
 
-    /** How long it is open on a day without a change of the clocks. */
+    /** Returns the window's duration, ignoring daylight saving changes. */
     public Duration length() {
         return Duration.between(opens, closes).plusDays(closes.isAfter(opens) ? 0 : 1);
     }

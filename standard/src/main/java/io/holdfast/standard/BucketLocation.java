@@ -12,7 +12,6 @@ import java.util.regex.Pattern;
  * @param account the storage account of a container in Azure; empty in S3
  */
 public record BucketLocation(String bucket, String prefix, String account) {
-    /** How the text of a location in S3 begins. */
     public static final String SCHEME = "s3://";
 
     private static final String AZURE = "azure://";
@@ -23,12 +22,11 @@ public record BucketLocation(String bucket, String prefix, String account) {
     private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
     private static final Pattern WORD = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]*");
 
-    /** In S3. */
+    /** Creates an S3 location. */
     public BucketLocation(String bucket, String prefix) {
         this(bucket, prefix, "");
     }
 
-    /** Checks all parts. */
     public BucketLocation {
         if (!account.isEmpty() && !account.matches("[a-z0-9]{3,24}")) {
             throw new FormatException(
@@ -58,12 +56,12 @@ public record BucketLocation(String bucket, String prefix, String account) {
         }
     }
 
-    /** Whether a text is meant as a location, and not as a path. */
+    /** Whether the text starts with an object storage scheme rather than being a file path. */
     public static boolean isLocation(String text) {
         return text.startsWith(SCHEME) || text.startsWith(AZURE);
     }
 
-    /** Reads either form, with or without a prefix, and with or without a slash at the end. */
+    /** Parses an S3 or Azure location. The prefix and a trailing slash are optional. */
     public static BucketLocation parse(String text) {
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches()) {
@@ -79,12 +77,11 @@ public record BucketLocation(String bucket, String prefix, String account) {
                 Objects.requireNonNullElse(parts.group(1), ""));
     }
 
-    /** Whether it is a container in Azure Blob Storage. */
     public boolean isAzure() {
         return !account.isEmpty();
     }
 
-    /** The whole key in the bucket of an object that has this name below the prefix. */
+    /** Returns the full object key: the prefix followed by {@code name}. */
     public String key(String name) {
         return prefix.isEmpty() ? name : prefix + "/" + name;
     }

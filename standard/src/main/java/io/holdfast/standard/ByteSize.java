@@ -14,7 +14,11 @@ public final class ByteSize {
 
     private ByteSize() {}
 
-    /** Reads one, of 1 byte to 1,000 TB. @throws FormatException for anything else */
+    /**
+     * Parses a size from 1 byte to 1,000 TB.
+     *
+     * @throws FormatException for anything else
+     */
     public static long parse(String text) {
         return bytes(text, ParserSupport.trim(text), 1);
     }

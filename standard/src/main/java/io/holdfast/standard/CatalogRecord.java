@@ -33,38 +33,37 @@ public record CatalogRecord(
         long sizeBytes,
         String originCatalog,
         Map<String, String> optional) {
-    /** The optional field of a piece whose {@code dataPiece} is only the folder that its sources are in: these, in lines. */
+    /** Optional field: the backup's sources, one per line, if {@code dataPiece} is only their common parent folder. */
     public static final String SOURCES = "sources";
 
-    /** The optional field of a backup that another program made: {@code PROGRAM/ID}. */
+    /** Optional field: {@code PROGRAM/ID} of a backup imported from another program. */
     public static final String IMPORTED = "imported";
 
-    /** The optional field that the imported backups of one job of the other program share. */
+    /** Optional field: groups the imported backups that came from the same job of the other program. */
     public static final String IMPORT_SERIES = "importSeries";
 
     /** The optional field with the bytes that the backup sent, after deduplication and compression. */
     public static final String STORED = "stored";
 
-    /** The optional field with the epoch microseconds until which retention leaves an imported backup alone. */
+    /** Optional field: the time, in epoch microseconds, until which retention must keep an imported backup. */
     public static final String KEEP_UNTIL = "keepUntil";
 
-    /** The optional field with the methods that have made a piece: {@code files 0.2, tar 1.0}. */
+    /** Optional field: the methods that created the backup, such as {@code files 0.2, tar 1.0}. */
     public static final String METHODS = "methods";
 
-    /** The optional field with the version of the agent that has made it. */
+    /** Optional field: the version of the agent that created the backup. */
     public static final String AGENT = "agent";
 
-    /** Copies the map, sorted. */
     public CatalogRecord {
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));
     }
 
-    /** The path that the top of its tree has; see {@link Source#path}. */
+    /** Returns the path of the root of the backup's file tree; see {@link Source#path}. */
     public String root() {
         return Source.path(dataPiece);
     }
 
-    /** The same fields, of another piece. */
+    /** Returns a copy with another backup id. */
     public CatalogRecord withPiece(UUID other) {
         return new CatalogRecord(
                 other,
@@ -81,7 +80,7 @@ public record CatalogRecord(
                 optional);
     }
 
-    /** The same piece, with this size and these fields. */
+    /** Returns a copy with the given size and optional fields. */
     public CatalogRecord with(long bytes, Map<String, String> fields) {
         return new CatalogRecord(
                 piece,
@@ -98,7 +97,7 @@ public record CatalogRecord(
                 fields);
     }
 
-    /** What the imported backups of one job share. One of which neither job nor paths are known stands alone. */
+    /** Returns the key that groups imported backups by job. A backup with unknown job and paths is its own group. */
     public static String importSeries(UUID piece, String dataPiece, Map<String, String> optional) {
         return optional.getOrDefault(
                 IMPORT_SERIES,
@@ -106,7 +105,6 @@ public record CatalogRecord(
                         SOURCES, dataPiece.equals("/") ? piece.toString() : dataPiece));
     }
 
-    /** Whether another backup is of the same paths and named sources. */
     public boolean hasSameSources(CatalogRecord other) {
         return dataPiece.equals(other.dataPiece)
                 && optional.getOrDefault(SOURCES, "")

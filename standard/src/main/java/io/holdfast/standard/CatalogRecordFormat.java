@@ -26,7 +26,6 @@ public final class CatalogRecordFormat {
 
     private CatalogRecordFormat() {}
 
-    /** The JSON form. */
     public static Json toJson(CatalogRecord row) {
         Json.Builder out =
                 Json.object()
@@ -47,12 +46,10 @@ public final class CatalogRecordFormat {
         return out.build();
     }
 
-    /** Reads the JSON form. @throws FormatException naming the key path */
     public static CatalogRecord fromJson(Json json) {
         return fromJson(json.view());
     }
 
-    /** Reads the JSON form at a place within a larger value. */
     public static CatalogRecord fromJson(JsonView view) {
         view.requireOnly(KEYS);
         JsonView size = view.get("sizeBytes");

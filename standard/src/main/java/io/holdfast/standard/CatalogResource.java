@@ -11,7 +11,6 @@ import java.util.UUID;
  * @param combined whether it is the one DR catalog into which all local ones are replicated
  */
 public record CatalogResource(String name, Endpoint address, boolean combined) {
-    /** Checks every field. */
     public CatalogResource {
         ResourceInfo.require("catalog name", name);
         if (address.port().isEmpty()) {
@@ -20,7 +19,6 @@ public record CatalogResource(String name, Endpoint address, boolean combined) {
         }
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static CatalogResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.CATALOG);
         return new CatalogResource(
@@ -32,7 +30,6 @@ public record CatalogResource(String name, Endpoint address, boolean combined) {
                         BooleanParser::parse));
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         return ResourceInfo.resource(
                 id,

@@ -5,15 +5,14 @@ package io.holdfast.standard;
  * different parameters must never share chunks, because they would never find them again.
  *
  * @param minBytes no chunk but the last of a stream is smaller
- * @param averageBytes the aim, a power of two
+ * @param averageBytes the target size, a power of two
  * @param maxBytes no chunk is larger
  * @param normalization level of normalised chunking, 0 to 3 (FastCDC paper, section 3.4)
  */
 public record Chunking(int minBytes, int averageBytes, int maxBytes, int normalization) {
-    /** What a new cluster starts with: 256 KiB, 1 MiB, 4 MiB, level 2. */
+    /** The default for new clusters: 256 KiB minimum, 1 MiB average, 4 MiB maximum, level 2. */
     public static final Chunking DEFAULT = new Chunking(256 << 10, 1 << 20, 4 << 20, 2);
 
-    /** Checks the order and the ranges. */
     public Chunking {
         if (minBytes < 64
                 || minBytes >= averageBytes

@@ -24,9 +24,9 @@ import java.util.regex.Pattern;
  * @param domainKey name of its domain-key resource
  * @param group name of its group resource, which gives schedule, policy and device
  * @param catalog name of its catalog resource; empty for the MBR's default catalog
- * @param retired whether it is backed up no more; its pieces can be restored until they expire
- * @param rules what is left out of its backups, and more
- * @param tag of a device: the one that it must have; without one, no group restore gives it anything
+ * @param retired whether backups have stopped; existing ones can be restored until they expire
+ * @param rules exclusions, hooks and limits
+ * @param tag the tag that a device must have; a group restore skips devices without one
  * @param roaming whether its agent dials the nodes, from anywhere; its address is then only a name
  * @param awayLimit how long a roaming client may be without a good backup before that is reported
  * @param shipWal whether the WAL of its {@code pgbase} sources is shipped continuously
@@ -47,7 +47,7 @@ public record ClientResource(
         boolean roaming,
         Duration awayLimit,
         boolean shipWal) {
-    /** The fields that a node of 0.2 does not know. */
+    /** The fields added in release 0.3, which 0.2 nodes do not know. */
     public static final List<String> SINCE_0_3 = List.of("roaming", "awayLimit", "shipWal");
 
     private static final Duration AWAY_LIMIT = Duration.ofDays(7);
@@ -59,20 +59,18 @@ public record ClientResource(
     private static final String CRITICAL = "critical";
     private static final String NON_CRITICAL = "non-critical";
 
-    /** How many sources a client may have. */
     public static final int MOST_SOURCES = 100;
 
     private static final Pattern ROUNDABOUT = Pattern.compile("/(\\.{0,2}/|\\.{1,2}$)");
     private static final Pattern LAST_SLASHES = Pattern.compile("(?<=.)/+$");
     private static final int MOST_SOURCE_CHARS = 8_000;
 
-    /** Of a named source: it is the name of a folder in its pieces. */
+    /** Limits a named source, because its name becomes a folder name in the backup. */
     private static final int MOST_NAME_BYTES = 255;
 
-    /** As {@code user:password@host} in the URL of a database. */
+    /** Matches {@code user:password@host} in a database URL. */
     private static final Pattern LOGIN = Pattern.compile("^[^/:@]*:[^/@]*@");
 
-    /** Checks every field, and copies the list. */
     public ClientResource {
         ResourceInfo.require("client name", name);
         requirePort("client address", address);
@@ -135,7 +133,7 @@ public record ClientResource(
         }
     }
 
-    /** One that nodes dial, and that ships no WAL. */
+    /** Creates a client that is not roaming and does not ship WAL. */
     public ClientResource(
             String name,
             Endpoint address,
@@ -167,7 +165,6 @@ public record ClientResource(
                 false);
     }
 
-    /** One without a tag. */
     public ClientResource(
             String name,
             Endpoint address,
@@ -195,7 +192,7 @@ public record ClientResource(
                 Optional.empty());
     }
 
-    /** One that is backed up. */
+    /** Creates an active client with a single source and default rules. */
     public ClientResource(
             String name,
             Endpoint address,
@@ -227,14 +224,14 @@ public record ClientResource(
     }
 
     /**
-     * Refuses a named source that no client may have.
+     * Validates a named source, such as {@code postgres://orders}.
      *
      * @param alone whether it is the only source of its backup
      */
     public static void requireNamed(String source, boolean alone) {
         Source named = Source.parse(source);
         if (LOGIN.matcher(named.what()).find() || hasPassword(named)) {
-            // The text is not repeated: errors are logged.
+            // Omit the source from the message: errors are logged, and it contains a password.
             throw new FormatException(
                     "client source",
                     named.method() + "://...",
@@ -267,24 +264,24 @@ public record ClientResource(
         }
     }
 
-    /** Whether its settings are backed up, and no files. */
+    /** Whether the client is an appliance whose settings are backed up instead of files. */
     public boolean isDevice() {
         return sources.getFirst().equals(SETTINGS);
     }
 
-    /** Whether both sites dial its one address: a device or a roaming client without a stand-in is at neither site. */
+    /** Whether both sites use the same address for this client: a device or roaming client without a stand-in. */
     public boolean isAtNeitherSite() {
         return (isDevice() || roaming) && drAddress.isEmpty();
     }
 
-    /** The {@link WalSource}s that are shipped for it. */
+    /** Returns the {@link WalSource}s that are shipped continuously for this client. */
     public List<String> walSources() {
         return shipWal && !retired
                 ? sources.stream().filter(WalSource::isBase).map(WalSource::of).toList()
                 : List.of();
     }
 
-    /** The methods that its sources need, as an agent calls them. */
+    /** Returns the names of the agent methods that the sources require. */
     public List<String> methods() {
         return sources.stream()
                 .map(source -> Source.isNamed(source) ? Source.parse(source).word() : Source.FILES)
@@ -292,7 +289,7 @@ public record ClientResource(
                 .toList();
     }
 
-    /** The folder that all sources are in; a source that is alone, itself. */
+    /** Returns the common parent folder of all sources, or the source itself if there is only one. */
     public String sourcePath() {
         if (sources.size() > 1 && sources.stream().anyMatch(Source::isNamed)) {
             return "/";
@@ -307,19 +304,19 @@ public record ClientResource(
         return common;
     }
 
-    /** Whether a path is a folder, or below it. A named source is in itself alone. */
+    /** Whether {@code path} equals or is below {@code folder}. A named source contains only itself. */
     public static boolean isIn(String path, String folder) {
         return path.equals(folder)
                 || path.startsWith(folder.endsWith("/") ? folder : folder + "/")
                         && !Source.isNamed(folder);
     }
 
-    /** Whether one of two paths or sources is in the other. */
+    /** Whether either path or source contains the other. */
     public static boolean overlap(String one, String other) {
         return isIn(one, other) || isIn(other, one);
     }
 
-    /** The sources, without those in others, where they are not all that is in {@link #sourcePath}; else none. */
+    /** Returns the outermost sources, or an empty list if all of {@link #sourcePath} is backed up. */
     public List<String> parts() {
         return sources.contains(sourcePath())
                         && (sources.size() == 1 || sources.stream().noneMatch(Source::isNamed))
@@ -330,7 +327,6 @@ public record ClientResource(
                         .toList();
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static ClientResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.CLIENT);
         boolean critical =
@@ -365,12 +361,10 @@ public record ClientResource(
                 BackupRules.truth(info, "shipWal"));
     }
 
-    /** The resource of this view, without region and optional fields. */
     public Resource toResource(UUID id) {
         return toResource(id, "", Map.of());
     }
 
-    /** The resource of this view, with its region and optional fields. */
     public Resource toResource(UUID id, String domain, Map<String, String> optional) {
         Map<String, String> info = new TreeMap<>();
         info.put("address", address.toString());

@@ -9,14 +9,13 @@ import java.util.regex.Pattern;
 /**
  * The typed view of a resource of type {@code contact}: a person who can check on a site that is unreachable.
  *
- * @param name who, as it reads after "Call": {@code the machine room}
- * @param phone as people write it: {@code +90 262 555 01 19}
- * @param site the one that they can see; empty for both
+ * @param name whom to call, worded to follow "Call": {@code the machine room}
+ * @param phone the number in free form: {@code +90 262 555 01 19}
+ * @param site the site that they can check; empty for both
  */
 public record ContactResource(String name, String phone, Optional<Site> site) {
     private static final Pattern PHONE = Pattern.compile("\\+?[0-9 ()./-]{1,38}[0-9]");
 
-    /** Checks every field. */
     public ContactResource {
         ResourceInfo.require("contact name", name);
         if (!PHONE.matcher(phone).matches()) {
@@ -32,7 +31,6 @@ public record ContactResource(String name, String phone, Optional<Site> site) {
         }
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static ContactResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.CONTACT);
         return new ContactResource(
@@ -41,7 +39,6 @@ public record ContactResource(String name, String phone, Optional<Site> site) {
                 info.optional("site").map(word -> info.parse("site", word, Site::ofWord)));
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new HashMap<>(Map.of("phone", phone));
         site.ifPresent(s -> info.put("site", s.word()));

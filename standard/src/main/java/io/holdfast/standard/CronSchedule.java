@@ -193,12 +193,12 @@ public final class CronSchedule {
                         + (names.isEmpty() ? "" : " or a name such as " + names.get(1)));
     }
 
-    /** Whether no day has more than one start. */
+    /** Whether the schedule fires at most once a day. */
     public boolean isOnceADay() {
         return Long.bitCount(minutes) == 1 && Long.bitCount(hours) == 1;
     }
 
-    /** One start at this time, on each of the same days. */
+    /** Returns a schedule that fires once, at {@code time}, on the same days as this one. */
     public CronSchedule at(LocalTime time) {
         return parse(
                 time.getMinute()
@@ -208,7 +208,6 @@ public final class CronSchedule {
                         + expanded(text).strip().split(" +", 3)[2]);
     }
 
-    /** The text that was read. */
     public String text() {
         return text;
     }
@@ -259,7 +258,7 @@ public final class CronSchedule {
                 && (eitherDay ? dayOfMonth || dayOfWeek : dayOfMonth && dayOfWeek);
     }
 
-    /** Whether this is the first minute after a gap of local time into which a start falls. */
+    /** Whether {@code at} is the first minute after a daylight saving gap that skipped a scheduled start. */
     private boolean endsGapWithStart(ZonedDateTime at) {
         if (everyHour()) {
             return false;

@@ -4,9 +4,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The names that the built-in methods for databases and disks take. A node checks them when a source is set, so that no backup has to refuse one. */
+/**
+ * Validates the source names of the built-in database and disk methods. Nodes check a name when a source is configured, so that
+ * backups do not fail on it later.
+ */
 public final class DatabaseNames {
-    /** The server's own rules; and mariadb-dump fails on the events of a database with a quote or backslash in its name. */
+    /** MariaDB's naming rules, minus quotes and backslashes, which make mariadb-dump fail on a database's events. */
     private static final Pattern MARIADB =
             Pattern.compile("[\\x{20}-\\x{ffff}&&[^\\p{Cc}/\\\\'\"]]{1,64}(?<! )");
 
@@ -17,7 +20,7 @@ public final class DatabaseNames {
         return MARIADB.matcher(name).matches();
     }
 
-    /** What to write instead of a name that the method refuses; empty for a good name, and for other methods. */
+    /** Returns advice for fixing a name that the method rejects; empty if the name is valid or the method has no rules. */
     public static Optional<String> correction(String method, String name) {
         return SourceKind.of(method).flatMap(kind -> correction(kind, name));
     }
@@ -52,7 +55,7 @@ public final class DatabaseNames {
         };
     }
 
-    /** As {@link #correction(String, String)} for a client's source, where a {@code ?} in a name reads as a parameter. */
+    /** Like {@link #correction(String, String)}, but also detects a {@code ?} in a name that was parsed as a parameter. */
     public static Optional<String> correction(Source source) {
         boolean hasWord =
                 SourceKind.of(source.method()).filter(SourceKind::isDatabase).isPresent()

@@ -6,17 +6,16 @@ import java.util.Locale;
  * An audit event: who did what to which thing, and with what result. Each text is cut to one short line, so untrusted input may be
  * passed as is. Never pass a secret.
  *
- * @param who the name that a certificate or a log-in has proved; of a refused log-in, the account that was tried
- * @param action a few fixed words in small letters: {@code log in}, {@code change client}
+ * @param who the authenticated name; for a refused login, the account that was tried
+ * @param action a fixed lower-case phrase: {@code log in}, {@code change client}
  * @param subject the thing's name; empty when there is none
  * @param result the outcome
  * @param detail what else an auditor wants to know, such as why it was refused; may be empty
  */
 public record Deed(String who, String action, String subject, Result result, String detail) {
-    /** About so many characters of a detail are kept. */
+    /** The maximum length of {@code detail} in characters; longer text is truncated. */
     public static final int MOST_DETAIL = 1_500;
 
-    /** Cuts the texts. */
     public Deed {
         who = cut(who, 100);
         action = cut(action, 60);
@@ -27,23 +26,27 @@ public record Deed(String who, String action, String subject, Result result, Str
 
     /** The outcome of an audited action. */
     public enum Result {
-        /** It was done; of a job: it was started. */
+        /** The action completed, or its job was started. */
         DONE,
-        /** It waits for a second person. */
+        /** The action awaits a second person's approval. */
         WAITS,
-        /** Certainly not done. */
+        /** The action was rejected and had no effect. */
         REFUSED,
-        /** Tried, and it went wrong. */
+        /** The action was attempted and failed. */
         FAILED,
-        /** It may have been done. */
+        /** The action may or may not have taken effect. */
         UNKNOWN;
 
-        /** In small letters. */
+        /** Returns the lower-case name. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
 
-        /** Reads {@link #word}. @throws FormatException when it is none */
+        /**
+         * Parses the output of {@link #word}.
+         *
+         * @throws FormatException if the name is unknown
+         */
         public static Result ofWord(String word) {
             for (Result result : values()) {
                 if (result.word().equals(word)) {
@@ -54,7 +57,7 @@ public record Deed(String who, String action, String subject, Result result, Str
         }
     }
 
-    /** The same with another result, and these words before its detail. */
+    /** Returns a copy with the given result and with a message prepended to the detail. */
     public Deed ended(Result how, String words) {
         return new Deed(
                 who,
@@ -64,7 +67,7 @@ public record Deed(String who, String action, String subject, Result result, Str
                 words.isEmpty() || detail.isEmpty() ? words + detail : words + "; " + detail);
     }
 
-    /** One line of at most so many characters, none of which steers a terminal. Cutting it again changes nothing. */
+    /** Truncates the text to one line of at most {@code maxChars} and replaces control characters. Idempotent. */
     static String cut(String text, int most) {
         StringBuilder line = new StringBuilder();
         (text.length() > most ? text.substring(0, most - 3) + "..." : text)
@@ -77,8 +80,8 @@ public record Deed(String who, String action, String subject, Result result, Str
                                             Character.PARAGRAPH_SEPARATOR ->
                                             ' ';
                                     case Character.SURROGATE -> '?';
-                                    // By number: what is hashed must not change with the JDK's
-                                    // version of Unicode.
+                                    // Bidi controls are listed by code point: hashed text must not
+                                    // depend on the JDK's Unicode version.
                                     default ->
                                             (c >= 0x202a && c <= 0x202e)
                                                             || (c >= 0x2066 && c <= 0x2069)

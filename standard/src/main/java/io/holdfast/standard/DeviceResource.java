@@ -17,10 +17,9 @@ import java.util.UUID;
  * @param storage where the media agent that owns it listens, with a port
  * @param location folder under which every client has its own, for example {@code /mtree/backup}; or the
  *     bucket that its storage is to keep its backups in, as {@code s3://bucket/prefix}
- * @param storages the nodes, of both sites, that are to serve as its storage together: see {@link PoolResource}. A site of which
- *     none is named stays as it is
- * @param moveRate bytes that each of them may fetch from the others within a second
- * @param rebuildAfter how long one of them may be away before the others rebuild its share; empty for never
+ * @param storages the nodes, at either site, that form its pool (see {@link PoolResource}); a site with none listed is unchanged
+ * @param moveRate bytes per second that each pool member may fetch from the others
+ * @param rebuildAfter how long a pool member may be absent before the others rebuild its share; empty for never
  */
 public record DeviceResource(
         String name,
@@ -30,19 +29,17 @@ public record DeviceResource(
         List<String> storages,
         long moveRate,
         Optional<Duration> rebuildAfter) {
-    /** The usual {@link #moveRate}. */
+    /** The default {@link #moveRate}, in bytes per second. */
     public static final long MOVE_RATE = 50_000_000;
 
-    /** The usual {@link #rebuildAfter}: long enough to repair a machine. */
+    /** The default {@link #rebuildAfter}: long enough to repair a machine. */
     public static final Duration REBUILD_AFTER = Duration.ofDays(1);
 
-    /** Key of {@link #rebuildAfter}. */
     public static final String REBUILD_AFTER_FIELD = "rebuildAfter";
 
     private static final String NEVER = "never";
     private static final Duration LEAST_ABSENCE = Duration.ofSeconds(10);
 
-    /** With the usual {@link #rebuildAfter}. */
     public DeviceResource(
             String name,
             String ip,
@@ -58,7 +55,6 @@ public record DeviceResource(
         this(name, ip, storage, location, List.of(), MOVE_RATE);
     }
 
-    /** Checks every field. */
     public DeviceResource {
         ResourceInfo.require("device name", name);
         storages = List.copyOf(storages);
@@ -101,7 +97,6 @@ public record DeviceResource(
         return bucket().map(at -> at.toString().replaceFirst("^\\w+:/", "")).orElse(location);
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static DeviceResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.DEVICE);
         return new DeviceResource(
@@ -139,7 +134,6 @@ public record DeviceResource(
         return Optional.of(time);
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info =
                 new TreeMap<>(

@@ -14,19 +14,18 @@ import java.util.UUID;
  * @param name unique among domain keys
  * @param domain identity of the dedup domain
  * @param keyEpoch which key of the domain this is, from 1
- * @param slots sealed secrets by name: {@code recovery}, the recovery key under the passphrase, and {@code
- *     secret}, what the domain's clients share, for the recovery key ({@code standard/KEYS.md}); the arrays are not
- *     copied and must not be changed
+ * @param slots encrypted secrets by name: {@code recovery} is the recovery key, encrypted with the passphrase, and
+ *     {@code secret} is the clients' shared secret, encrypted for the recovery key ({@code standard/KEYS.md}); the
+ *     arrays are not copied and must not be changed
  */
 public record DomainKeyResource(
         String name, UUID domain, int keyEpoch, SortedMap<String, byte[]> slots) {
     private static final String SLOT = "slot.";
     private static final int MAX_SLOT_BYTES = 1 << 16;
 
-    /** The slot with the member CA's signature, which a key needs to replace another. */
+    /** The name of the slot with the member CA's signature, which is required to replace an existing key. */
     public static final String SIGNATURE = "signature";
 
-    /** Copies the map and checks every field. */
     public DomainKeyResource {
         ResourceInfo.require("domain key name", name);
         if (keyEpoch < 1) {
@@ -42,7 +41,6 @@ public record DomainKeyResource(
         });
     }
 
-    /** A domain key whose slots stand in any map. */
     public static DomainKeyResource of(
             String name, UUID domain, int keyEpoch, Map<String, byte[]> slots) {
         return new DomainKeyResource(name, domain, keyEpoch, new TreeMap<>(slots));
@@ -54,14 +52,14 @@ public record DomainKeyResource(
                 && resource.info().containsKey(SLOT + SIGNATURE);
     }
 
-    /** The same with a slot added, or replaced. */
+    /** Returns a copy with the slot added or replaced. */
     public DomainKeyResource withSlot(String slot, byte[] sealed) {
         SortedMap<String, byte[]> next = new TreeMap<>(slots);
         next.put(slot, sealed);
         return new DomainKeyResource(name, domain, keyEpoch, next);
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key, never a slot */
+    /** Parses the resource. Error messages never include a slot's contents. */
     public static DomainKeyResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.DOMAIN_KEY);
         SortedMap<String, byte[]> slots = new TreeMap<>();
@@ -100,7 +98,6 @@ public record DomainKeyResource(
         }
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new TreeMap<>();
         info.put("domain", domain.toString());
@@ -110,7 +107,7 @@ public record DomainKeyResource(
         return ResourceInfo.resource(id, Resource.Type.DOMAIN_KEY, name, info);
     }
 
-    /** Names the slots, never their bytes. */
+    /** Lists the slot names only, so that key material is never logged. */
     @Override
     public String toString() {
         return "DomainKeyResource["

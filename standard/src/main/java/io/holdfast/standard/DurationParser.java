@@ -19,7 +19,7 @@ public final class DurationParser {
     private static final Pattern ISO_CALENDAR = Pattern.compile("p(?:[0-9]+[ymwd]){1,4}");
     private static final Pattern BARE_M = Pattern.compile("(?i)[^ph]*[0-9] ?m(?![a-z]).*");
 
-    /** As resources store a duration. The scheduler reads these at every tick, so they skip the other patterns. */
+    /** The form in which resources store durations. A fast path, because the scheduler parses these on every tick. */
     private static final Pattern STORED = Pattern.compile("P[0-9]{1,5}D|PT[0-9]{1,6}[HMS]");
 
     private DurationParser() {}
@@ -53,7 +53,7 @@ public final class DurationParser {
         return parse(text);
     }
 
-    /** Reads a setting that has a unit of its own: a plain number, or a duration that is a whole number of that unit. */
+    /** Parses a count of {@code unit}: either a plain number or a duration that is a whole multiple of the unit. */
     public static long parseIn(ChronoUnit unit, String text) {
         if (text.matches("[-+]?[0-9]{1,18}")) {
             return Long.parseLong(text);

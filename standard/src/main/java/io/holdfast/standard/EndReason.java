@@ -2,17 +2,16 @@ package io.holdfast.standard;
 
 import java.util.stream.Stream;
 
-/** Why a job has failed or was cancelled. Decisions read this, so that messages can be reworded. */
+/** Why a job failed or was cancelled. Code branches on this value instead of the message, so messages can be reworded. */
 public enum EndReason {
-    /** The request cannot be followed as it is, as when the target exists. That says nothing against the backup. */
+    /** The request was rejected, for example because the restore target exists. The backup itself is not at fault. */
     REFUSED,
-    /** The agent did not answer. */
     AGENT_UNREACHABLE,
     /** The agent was stopped or restarted during the job. */
     AGENT_STOPPED,
     /** The storage did not answer the agent. */
     STORAGE_UNREACHABLE,
-    /** A change of sites or a roaming client's absence has ended the job, which is to be repeated. */
+    /** A site change or a roaming client going offline ended the job, which will be retried. */
     INTERRUPTED,
     /** Any other reason; the message says which. */
     OTHER;
@@ -22,7 +21,7 @@ public enum EndReason {
         return Letters.lower(name()).replace('_', '-');
     }
 
-    /** Reads {@link #word}; a later release's word is {@link #OTHER}. */
+    /** Parses the output of {@link #word}. Unknown values from newer releases become {@link #OTHER}. */
     public static EndReason ofWord(String word) {
         return Stream.of(values())
                 .filter(reason -> reason.word().equals(word))
@@ -30,7 +29,7 @@ public enum EndReason {
                 .orElse(OTHER);
     }
 
-    /** Whether a client's sleep, shutdown or lost network explains it. */
+    /** Whether the cause could be a client that slept, shut down or lost its network. */
     public boolean isDisconnection() {
         return this == AGENT_UNREACHABLE || this == AGENT_STOPPED || this == STORAGE_UNREACHABLE;
     }

@@ -16,7 +16,6 @@ import java.util.OptionalInt;
 public record Endpoint(String host, OptionalInt port) {
     private static final String WHAT = "endpoint";
 
-    /** Checks that the host is canonical and the port in range. */
     public Endpoint {
         String canonical = HostNames.canonical(host, WHAT, host, 0);
         if (!canonical.equals(host)) {
@@ -99,8 +98,8 @@ public record Endpoint(String host, OptionalInt port) {
     }
 
     /**
-     * Reads a text only if it is an IP address (IPv4, IPv6 with or without brackets, each but the
-     * last with an optional port); host names give empty, because {@code Disk1} could be one.
+     * Parses an IP address with an optional port (IPv6 needs brackets to take one). Returns empty for anything else, including
+     * host names, since a plain word such as {@code Disk1} would match as one.
      */
     public static Optional<Endpoint> ofAddress(String text) {
         if (text.length() > 60) {
@@ -122,12 +121,10 @@ public record Endpoint(String host, OptionalInt port) {
         return host.indexOf(':') >= 0 || HostNames.isIpv4(host);
     }
 
-    /** This host, any port. */
     public Endpoint withoutPort() {
         return port.isEmpty() ? this : ofHost(host);
     }
 
-    /** The port. @throws IllegalStateException when there is none */
     public int requirePort() {
         return port.orElseThrow(
                 () -> new IllegalStateException("endpoint " + this + " has no port"));

@@ -11,20 +11,19 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
     /** The largest {@code n}: it must leave room for the site in 64 bits, without the sign. */
     public static final long MAX_N = (1L << 55) - 1;
 
-    /** How far beyond a known epoch another one is believed: a change of the active site takes one or two. */
+    /** The largest plausible increase over a known epoch. A change of the active site adds one or two. */
     public static final long MAX_LEAP = 1_000;
 
-    /** How far the first epoch is believed by somebody who knows none yet. */
+    /** The largest counter that a process accepts when it knows no epoch yet. */
     private static final long MAX_FIRST = 1_000_000;
 
-    /** Checks the range. */
     public Epoch {
         if (n < 0 || n > MAX_N) {
             throw new FormatException("epoch", Long.toString(n), 0, "0 to " + MAX_N);
         }
     }
 
-    /** The 64-bit form {@code n << 8 | site}, as it goes over the wire; its order is that of epochs. */
+    /** Returns the wire form {@code n << 8 | site}, which sorts in the same order as epochs. */
     public long encoded() {
         return n << 8 | site.code();
     }
@@ -44,7 +43,7 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
                 Long.parseLong(text.substring(0, dot)), Site.ofWord(text.substring(dot + 1)));
     }
 
-    /** The smallest epoch above this one that {@code owner} can own with a new {@code n}. */
+    /** Returns the epoch with the next counter value, owned by {@code owner}. */
     public Epoch successor(Site owner) {
         return new Epoch(n + 1, owner);
     }
@@ -60,7 +59,7 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
         return Long.compare(encoded(), other.encoded());
     }
 
-    /** The form people read: {@code 3.dr}. */
+    /** Formats the epoch as in {@code 3.dr}. */
     @Override
     public String toString() {
         return n + "." + site.word();

@@ -9,7 +9,6 @@ public final class FormatException extends IllegalArgumentException {
     private final int position;
     private final String expected;
 
-    /** Tells that {@code what}, read from {@code text}, is wrong at {@code position}. */
     public FormatException(String what, String text, int position, String expected) {
         super(
                 "Not a valid "
@@ -25,7 +24,7 @@ public final class FormatException extends IllegalArgumentException {
         this.expected = expected;
     }
 
-    /** Tells several problems of one text at once; position and expected form are the first one's. */
+    /** Combines several problems in one text. The position and expected form come from the first. */
     FormatException(String what, String text, java.util.List<FormatException> problems) {
         super(
                 "Not a valid "
@@ -41,7 +40,7 @@ public final class FormatException extends IllegalArgumentException {
         this.expected = problems.getFirst().expected();
     }
 
-    /** A value that must be absent; it is not quoted, since it may be a secret. */
+    /** Reports a value that must be absent, without quoting it, since it may be a secret. */
     FormatException(String message, String expected) {
         super(message);
         this.text = "";
@@ -58,12 +57,12 @@ public final class FormatException extends IllegalArgumentException {
         return text;
     }
 
-    /** Where it is wrong, 0-based, in characters. */
+    /** Returns the zero-based character offset of the error. */
     public int position() {
         return position;
     }
 
-    /** What should stand there. */
+    /** Describes what was expected at {@link #position}. */
     public String expected() {
         return expected;
     }

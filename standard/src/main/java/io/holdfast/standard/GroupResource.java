@@ -17,7 +17,6 @@ public record GroupResource(
         String name, String schedule, String policy, String device, boolean standInsOnly) {
     private static final String STAND_INS_ONLY = "standInsOnly";
 
-    /** Checks every field. */
     public GroupResource {
         ResourceInfo.require("group name", name);
         ResourceInfo.require("group schedule", schedule);
@@ -25,12 +24,10 @@ public record GroupResource(
         ResourceInfo.require("group device", device);
     }
 
-    /** One whose clients DR backs up wherever it reaches them. */
     public GroupResource(String name, String schedule, String policy, String device) {
         this(name, schedule, policy, device, false);
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static GroupResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.GROUP);
         return new GroupResource(
@@ -44,7 +41,6 @@ public record GroupResource(
                         BooleanParser::parse));
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info =
                 new TreeMap<>(Map.of("schedule", schedule, "policy", policy, "device", device));

@@ -25,7 +25,7 @@ final class HostNames {
     /**
      * The canonical form: IPv6 as RFC 5952 without brackets, host names in lower case.
      *
-     * @throws FormatException naming {@code what}, with {@code position} in {@code text}
+     * @throws FormatException naming {@code subject}, with {@code position} in {@code text}
      */
     static String canonical(String host, String what, String text, int position) {
         if (host.indexOf(':') >= 0) {
@@ -136,7 +136,7 @@ final class HostNames {
         return groups;
     }
 
-    /** RFC 5952: the longest run of two or more zero groups becomes {@code ::}, the first of equals. */
+    /** RFC 5952: the longest run of two or more zero groups becomes {@code ::}, the first on a tie. */
     private static String print(int[] groups) {
         int bestFrom = -1;
         int best = 1;

@@ -61,12 +61,11 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     private static final String PARAM_RESERVED = ",?%";
     static final String LOCATION_RESERVED = "?%";
 
-    /** More than any IPv6 address has. Nothing is searched further than needed: a stranger chooses the text. */
+    /** Longer than any IPv6 address. Bounds the search for a closing bracket, because the text is untrusted. */
     private static final int MOST_BRACKETED_CHARS = 48;
 
     private static final String HEX = "0123456789ABCDEF";
 
-    /** Copies the list and checks every part and the length of the printed form. */
     public Identifier {
         params = List.copyOf(params);
         if (endpoint.port().isEmpty()) {
@@ -88,18 +87,17 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             "a method such as READ or WRITE: an upper-case letter, then upper-case letters,"
                     + " digits, '_', '-' or '.', at most 64";
 
-    /** One detail of an operation. */
+    /** A parameter of the identifier's method. */
     public sealed interface Param {
         /** The value, unescaped. */
         String value();
 
         /**
-         * A value that means something by its place: {@code snap}, {@code Disk1}.
+         * A parameter without a key: {@code snap}, {@code Disk1}.
          *
          * @param value unescaped, not empty
          */
         record Positional(String value) implements Param {
-            /** Refuses an empty value. */
             public Positional {
                 requireScalars(value);
                 if (value.isEmpty()) {
@@ -109,13 +107,12 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         }
 
         /**
-         * A value that means something by its key: {@code IP:10.10.11.45}.
+         * A named parameter: {@code IP:10.10.11.45}.
          *
          * @param key a letter, then letters, digits, {@code _} or {@code -}
          * @param value unescaped, may be empty
          */
         record KeyValue(String key, String value) implements Param {
-            /** Checks the key. */
             public KeyValue {
                 requireScalars(value);
                 if (!KEY.matcher(key).matches()) {
@@ -129,12 +126,10 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         }
     }
 
-    /** A positional parameter. */
     public static Param positional(String value) {
         return new Param.Positional(value);
     }
 
-    /** A {@code key:value} parameter. */
     public static Param keyValue(String key, String value) {
         return new Param.KeyValue(key, value);
     }
@@ -147,7 +142,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 .findFirst();
     }
 
-    /** Whether a positional parameter with exactly this value stands anywhere. */
+    /** Whether any positional parameter has exactly this value. */
     public boolean has(String positional) {
         return params.contains(new Param.Positional(positional));
     }

@@ -12,7 +12,6 @@ import java.util.UUID;
  * @param pairs what is read and where it is written, both logical
  */
 public record Job(UUID id, Optional<UUID> parent, List<Pair> pairs) {
-    /** Copies the pairs. */
     public Job {
         pairs = List.copyOf(pairs);
         if (pairs.isEmpty()) {

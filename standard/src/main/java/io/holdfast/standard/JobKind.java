@@ -4,13 +4,12 @@ import org.jspecify.annotations.Nullable;
 
 /** What a job does. Derived from its stored kind and level. */
 public enum JobKind {
-    /** Backs up a client's present data. */
+    /** Backs up a client's current data. */
     BACKUP,
-    /** Ships a database's log. Such a job is nearly always open. */
+    /** Ships a database's transaction log. Such a job runs almost continuously. */
     LOG,
     /** Imports another program's backup, which says nothing about the client's present data. */
     IMPORT,
-    /** Reads a backup onto a client. */
     RESTORE,
     /** A kind that this release does not know. */
     UNKNOWN;
@@ -18,7 +17,7 @@ public enum JobKind {
     /** The stored level of an {@link #IMPORT}. */
     public static final String IMPORT_LEVEL = "import";
 
-    /** Reads the stored words. Without a level, every job that writes a backup is a {@link #BACKUP}. */
+    /** Derives the kind from a job's stored fields. A backup job without a level is a {@link #BACKUP}. */
     public static JobKind of(String kind, @Nullable String level) {
         return switch (kind) {
             case "backup" ->
@@ -40,7 +39,7 @@ public enum JobKind {
         return this == BACKUP;
     }
 
-    /** Whether the policy's lock applies. On a log, it would keep every checkpoint. */
+    /** Whether the policy's retention lock applies. Log backups are exempt, or every checkpoint would be kept. */
     public boolean isLockable() {
         return this == BACKUP || this == IMPORT;
     }

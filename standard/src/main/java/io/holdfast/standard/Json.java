@@ -27,15 +27,12 @@ public sealed interface Json {
 
     /** {@code null}. */
     enum Null implements Json {
-        /** The only one. */
         NULL
     }
 
     /** {@code true} or {@code false}. */
     enum Bool implements Json {
-        /** False. */
         FALSE,
-        /** True. */
         TRUE
     }
 
@@ -51,7 +48,6 @@ public sealed interface Json {
         /** Digits allowed on each side of the point. */
         public static final int MAX_DIGITS = 400;
 
-        /** Reduces the scale and checks the size. */
         public Num {
             value = value.signum() == 0 ? BigDecimal.ZERO : value.stripTrailingZeros();
             if (value.scale() > MAX_DIGITS
@@ -70,7 +66,6 @@ public sealed interface Json {
 
     /** An array. */
     record Arr(List<Json> items) implements Json {
-        /** Copies the items. */
         public Arr {
             items = List.copyOf(items);
         }
@@ -78,7 +73,6 @@ public sealed interface Json {
 
     /** An object; the keys are sorted by UTF-16 code unit. */
     record Obj(SortedMap<String, Json> fields) implements Json {
-        /** Copies the fields. */
         public Obj {
             fields = Collections.unmodifiableSortedMap(new TreeMap<>(fields));
         }
@@ -101,10 +95,9 @@ public sealed interface Json {
     }
 
     /**
-     * As {@link #parse(String)}, for a text that a person wrote and must be shown the place of a
-     * mistake in.
+     * Like {@link #parse(String)}, but records key positions for error messages about hand-written files.
      *
-     * @param keysAt where each key of the outermost object begins, in characters, is put here
+     * @param keyOffsets receives the character offset of each top-level key
      */
     static Json parse(String text, Map<String, Integer> keysAt) {
         return new JsonParser(text, MAX_CHARS, keysAt).document();
@@ -115,57 +108,48 @@ public sealed interface Json {
         return JsonPrinter.print(this, false);
     }
 
-    /** The text for people: indented by two spaces, sorted keys, no newline at the end. */
+    /** Returns human-readable JSON: indented by two spaces, with sorted keys and no trailing newline. */
     default String pretty() {
         return JsonPrinter.print(this, true);
     }
 
-    /** This value as the root of a walk that keeps the path. */
+    /** Returns a view of this value whose errors report the key path. */
     default JsonView view() {
         return new JsonView(this, "");
     }
 
-    /** As {@link JsonView#get}. */
     default JsonView get(String key) {
         return view().get(key);
     }
 
-    /** As {@link JsonView#optional}. */
     default Optional<JsonView> optional(String key) {
         return view().optional(key);
     }
 
-    /** As {@link JsonView#string(String)}. */
     default String string(String key) {
         return view().string(key);
     }
 
-    /** As {@link JsonView#longValue(String)}. */
     default long longValue(String key) {
         return view().longValue(key);
     }
 
-    /** As {@link JsonView#intValue(String)}. */
     default int intValue(String key) {
         return view().intValue(key);
     }
 
-    /** As {@link JsonView#bool(String)}. */
     default boolean bool(String key) {
         return view().bool(key);
     }
 
-    /** As {@link JsonView#list(String)}. */
     default List<JsonView> list(String key) {
         return view().list(key);
     }
 
-    /** A string. */
     static Json of(String value) {
         return new Str(value);
     }
 
-    /** A whole number. */
     static Json of(long value) {
         return new Num(BigDecimal.valueOf(value));
     }
@@ -175,12 +159,10 @@ public sealed interface Json {
         return new Num(BigDecimal.valueOf(value));
     }
 
-    /** A truth value. */
     static Json of(boolean value) {
         return value ? Bool.TRUE : Bool.FALSE;
     }
 
-    /** An array of values. */
     static Json array(Collection<? extends Json> items) {
         return new Arr(new ArrayList<>(items));
     }
@@ -197,12 +179,11 @@ public sealed interface Json {
         return out.build();
     }
 
-    /** Begins an object. */
     static Builder object() {
         return new Builder();
     }
 
-    /** Collects the fields of an object; a key may be put once. For one thread. */
+    /** Builds a JSON object. Each key may be put only once. Not thread-safe. */
     final class Builder {
         private final TreeMap<String, Json> fields = new TreeMap<>();
 
@@ -216,38 +197,32 @@ public sealed interface Json {
             return this;
         }
 
-        /** Adds a string. */
         public Builder put(String key, String value) {
             return put(key, of(value));
         }
 
-        /** Adds a whole number. */
         public Builder put(String key, long value) {
             return put(key, of(value));
         }
 
-        /** Adds a decimal number. */
         public Builder put(String key, double value) {
             return put(key, of(value));
         }
 
-        /** Adds a truth value. */
         public Builder put(String key, boolean value) {
             return put(key, of(value));
         }
 
-        /** Adds a UUID in its usual text form. */
         public Builder put(String key, UUID value) {
             return put(key, of(value.toString()));
         }
 
-        /** Adds a string if there is one. */
+        /** Adds the field only if the value is present. */
         public Builder put(String key, Optional<String> value) {
             value.ifPresent(v -> put(key, v));
             return this;
         }
 
-        /** The object. */
         public Obj build() {
             return new Obj(fields);
         }

@@ -21,12 +21,12 @@ import java.util.UUID;
 public record JsonView(Json value, String path) {
     private static final String WHAT = "JSON value";
 
-    /** The field of this key. */
+    /** Returns a required field of this object. */
     public JsonView get(String key) {
         return optional(key).orElseThrow(() -> problem(below(key), "a value here; it is missing"));
     }
 
-    /** The field of this key; empty when it is missing or {@code null}. */
+    /** Returns a field of this object; empty if it is missing or {@code null}. */
     public Optional<JsonView> optional(String key) {
         Json field = fields().get(key);
         return field == null || field == Json.Null.NULL
@@ -34,7 +34,7 @@ public record JsonView(Json value, String path) {
                 : Optional.of(new JsonView(field, below(key)));
     }
 
-    /** Whether a field that is not {@code null} has this key. */
+    /** Whether this object has a non-null field with this key. */
     public boolean has(String key) {
         return optional(key).isPresent();
     }
@@ -58,7 +58,6 @@ public record JsonView(Json value, String path) {
         return out;
     }
 
-    /** The string. */
     public String string() {
         if (value instanceof Json.Str(String text)) {
             return text;
@@ -66,7 +65,6 @@ public record JsonView(Json value, String path) {
         throw problem(path, "a string, not " + kind());
     }
 
-    /** The number, exact. */
     public BigDecimal number() {
         if (value instanceof Json.Num(BigDecimal number)) {
             return number;
@@ -74,7 +72,6 @@ public record JsonView(Json value, String path) {
         throw problem(path, "a number, not " + kind());
     }
 
-    /** The whole number. */
     public long longValue() {
         try {
             return number().longValueExact();
@@ -83,7 +80,6 @@ public record JsonView(Json value, String path) {
         }
     }
 
-    /** The whole number of 32 bits. */
     public int intValue() {
         try {
             return number().intValueExact();
@@ -92,12 +88,10 @@ public record JsonView(Json value, String path) {
         }
     }
 
-    /** The number, rounded to a double. */
     public double doubleValue() {
         return number().doubleValue();
     }
 
-    /** The truth value. */
     public boolean bool() {
         if (value instanceof Json.Bool bool) {
             return bool == Json.Bool.TRUE;
@@ -105,7 +99,6 @@ public record JsonView(Json value, String path) {
         throw problem(path, "true or false, not " + kind());
     }
 
-    /** The UUID, in its usual text form. */
     public UUID uuid() {
         String text = string();
         try {
@@ -114,7 +107,7 @@ public record JsonView(Json value, String path) {
                 return uuid;
             }
         } catch (IllegalArgumentException e) {
-            // told below, with the path
+            // Reported below, with the key path.
         }
         throw problem(path, "a UUID, not '" + text + "'");
     }
@@ -126,32 +119,26 @@ public record JsonView(Json value, String path) {
         return out;
     }
 
-    /** Shorthand for {@code get(key).string()}. */
     public String string(String key) {
         return get(key).string();
     }
 
-    /** Shorthand for {@code get(key).longValue()}. */
     public long longValue(String key) {
         return get(key).longValue();
     }
 
-    /** Shorthand for {@code get(key).intValue()}. */
     public int intValue(String key) {
         return get(key).intValue();
     }
 
-    /** Shorthand for {@code get(key).bool()}. */
     public boolean bool(String key) {
         return get(key).bool();
     }
 
-    /** Shorthand for {@code get(key).uuid()}. */
     public UUID uuid(String key) {
         return get(key).uuid();
     }
 
-    /** Shorthand for {@code get(key).list()}. */
     public List<JsonView> list(String key) {
         return get(key).list();
     }
@@ -165,7 +152,7 @@ public record JsonView(Json value, String path) {
         }
     }
 
-    /** The refusal of this value, to throw. */
+    /** Returns an exception that reports this value's path and what was expected there. */
     public FormatException refuse(String expected) {
         return problem(path, expected);
     }

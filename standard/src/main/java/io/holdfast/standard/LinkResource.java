@@ -23,28 +23,26 @@ import java.util.stream.Stream;
  * @param office when another rate applies
  */
 public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
-    /** The name of the only one. */
+    /** The name of the cluster's only link resource. */
     public static final String NAME = "dr";
 
-    /** Of a cluster without this resource. */
+    /** The default for a cluster without a link resource. */
     public static final LinkResource UNLIMITED =
             new LinkResource(Optional.empty(), Optional.empty());
 
-    /** The keys of its info. */
     static final List<String> FIELDS =
             List.of("rate", "officeRate", "officeHours", "officeDays", "zone");
 
-    /** Below it, a number has probably lost its unit, and one large chunk would outlast a session at the peer. */
+    /** In bytes per second. A lower rate probably lacks its unit, and one large chunk would outlast the peer's session. */
     private static final long LEAST_RATE = 100_000;
 
     /**
-     * The hours with a rate of their own.
+     * The weekly hours during which a different rate limit applies.
      *
      * @param rate bytes per second
-     * @param days on which {@code hours} begin; at least one
+     * @param days the days on which {@code hours} begin; at least one
      */
     public record OfficeHours(long rate, BackupWindow hours, Set<DayOfWeek> days, ZoneId zone) {
-        /** Copies the set. */
         public OfficeHours {
             days = Set.copyOf(days);
         }
@@ -66,7 +64,6 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         }
     }
 
-    /** Whether this time is in office hours. */
     public boolean isOfficeTime(Instant time) {
         return office.filter(hours -> hours.includes(time)).isPresent();
     }
@@ -86,7 +83,6 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                         .findFirst());
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static LinkResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.LINK);
         if (!resource.name().equals(NAME)) {
@@ -184,7 +180,6 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         return Letters.lower(DayOfWeek.of(day).name().substring(0, 3));
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new TreeMap<>();
         rate.ifPresent(bytes -> info.put("rate", ByteSize.of(bytes)));

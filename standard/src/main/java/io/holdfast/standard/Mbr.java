@@ -16,7 +16,7 @@ import java.util.UUID;
  * fences.
  *
  * @param cluster identity of the cluster
- * @param name what people call it
+ * @param name the cluster's display name
  * @param profile {@code one-site}, {@code p2-small}, {@code p2}, {@code p3-small} or {@code p3}
  * @param sites the server nodes of each site, in order of preference
  * @param resourceDb where the resource DB lives, for example {@code raft:<lineage>}
@@ -24,9 +24,9 @@ import java.util.UUID;
  * @param methodRepository where methods to push are kept: see {@link #methodFolder}
  * @param epoch newest epoch known when this was written
  * @param lineage id of the Raft group that holds MBR and resource DB
- * @param chunking how every store of this cluster cuts
- * @param revision of {@code sites} and {@code leaving}: 1 at first, one more with each change
- * @param leaving the site that is being removed: it is still listed, and takes over no more
+ * @param chunking the chunking parameters of all stores
+ * @param revision starts at 1 and increases with each change to {@code sites} or {@code leaving}
+ * @param leaving the site that is being removed: it is still listed, but can no longer become active
  */
 public record Mbr(
         UUID cluster,
@@ -44,13 +44,12 @@ public record Mbr(
     /** The profile of a cluster that has no DR site. */
     public static final String ONE_SITE = "one-site";
 
-    /** The method repository of a new cluster: the folder {@code methods} among the data of each node. */
+    /** The default method repository: the folder {@code methods} in each node's data directory. */
     public static final String METHODS_ON_NODES = "nodes:methods";
 
     private static final List<String> PROFILES =
             List.of(ONE_SITE, "p2-small", "p2", "p3-small", "p3");
 
-    /** Copies the map and checks every field. */
     public Mbr {
         EnumMap<Site, List<NodeAddress>> copy = new EnumMap<>(Site.class);
         Set<String> ids = new HashSet<>();
@@ -85,7 +84,7 @@ public record Mbr(
         sites = Collections.unmodifiableMap(copy);
     }
 
-    /** The record of a cluster whose sites have never changed. */
+    /** Creates an MBR at revision 1, with no site being removed. */
     public Mbr(
             UUID cluster,
             String name,
@@ -113,8 +112,9 @@ public record Mbr(
     }
 
     /**
-     * The folder of the method repository, among the data of each node: {@code nodes:FOLDER}. Its name begins with {@code
-     * methods}, so that it is none of the node's others. An MBR that says {@code none}, as older ones do, has the usual one.
+     * Returns the method repository's folder in each node's data directory, from {@code nodes:FOLDER}. The name must begin with
+     * {@code methods}, so that it cannot clash with other folders. Any other value, such as {@code none} in older MBRs, gives
+     * the default.
      */
     public String methodFolder() {
         return (methodRepository.matches("nodes:methods[\\w-]*")
@@ -123,12 +123,11 @@ public record Mbr(
                 .substring("nodes:".length());
     }
 
-    /** Whether the cluster has this site. */
     public boolean has(Site site) {
         return !nodes(site).isEmpty();
     }
 
-    /** Whether another copy is newer: of a higher epoch, or within one epoch of a higher revision. */
+    /** Compares by epoch first, then by revision. */
     public boolean isOlderThan(Mbr other) {
         int order = epoch.compareTo(other.epoch);
         return order < 0 || (order == 0 && revision < other.revision);
@@ -139,17 +138,16 @@ public record Mbr(
         return epoch.site();
     }
 
-    /** The members of a site, who are its quorum; empty when it has none. */
+    /** Returns the site's voting nodes, which excludes storage-only nodes. */
     public List<NodeAddress> nodes(Site site) {
         return allNodes(site).stream().filter(node -> !node.isStorageNode()).toList();
     }
 
-    /** The members of a site, and its storage nodes. */
+    /** Returns all nodes of the site, including storage-only nodes. */
     public List<NodeAddress> allNodes(Site site) {
         return sites.getOrDefault(site, List.of());
     }
 
-    /** The site whose list holds a node of this id. */
     public Optional<Site> siteOf(String nodeId) {
         return sites.entrySet().stream()
                 .filter(e -> e.getValue().stream().anyMatch(n -> n.id().equals(nodeId)))
@@ -157,7 +155,6 @@ public record Mbr(
                 .findFirst();
     }
 
-    /** The node of this id. */
     public Optional<NodeAddress> node(String nodeId) {
         return sites.values().stream()
                 .flatMap(List::stream)
@@ -165,7 +162,7 @@ public record Mbr(
                 .findFirst();
     }
 
-    /** Every node but one, of both sites, by id. */
+    /** Returns the nodes of all sites except the given node, sorted by id. */
     public List<NodeAddress> others(String nodeId) {
         return sites.values().stream()
                 .flatMap(List::stream)
@@ -174,7 +171,7 @@ public record Mbr(
                 .toList();
     }
 
-    /** The node that is at a host, or has moved from it: no two have the same. */
+    /** Finds the node with this current or former host. No two nodes share a host. */
     public Optional<NodeAddress> nodeAt(String host) {
         return sites.values().stream()
                 .flatMap(List::stream)
@@ -182,7 +179,7 @@ public record Mbr(
                 .findFirst();
     }
 
-    /** Where a node's service is now, which may be named by a former host. Any other address stays. */
+    /** Replaces a node's former host with its current one. Other addresses are returned unchanged. */
     public Endpoint current(Endpoint service) {
         return nodeAt(service.host())
                 .map(node -> new Endpoint(node.host(), service.port()))
@@ -199,7 +196,7 @@ public record Mbr(
                         .toList());
     }
 
-    /** The same record in another epoch and lineage. A new epoch gives up the removal of a site. */
+    /** Returns a copy with the given epoch and lineage. A change of epoch cancels a pending site removal. */
     public Mbr with(Epoch newEpoch, UUID newLineage) {
         return new Mbr(
                 cluster,
@@ -216,7 +213,7 @@ public record Mbr(
                 leaving.filter(_ -> newEpoch.equals(epoch)));
     }
 
-    /** The next revision, in which a site has these nodes; with none, the site is gone. */
+    /** Returns the next revision, with the site's nodes replaced. An empty list removes the site. */
     public Mbr withSite(Site site, List<NodeAddress> nodes) {
         Map<Site, List<NodeAddress>> next = new EnumMap<>(sites);
         next.put(site, nodes);

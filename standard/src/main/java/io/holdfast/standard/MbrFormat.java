@@ -26,11 +26,11 @@ import java.util.function.Function;
  * signature <Ed25519|SHA256withECDSA> <base64>     of "holdfast-mbr-1\n" and the first line
  * }</pre>
  *
- * <p>A fourth line may follow, with what a recovery needs: {@code keys <sha256 of the rest> <JSON>}. They are sealed, and
- * not signed: the key that signs is among them.
+ * <p>A fourth line may follow, with what a recovery needs: {@code keys <sha256 of the rest> <JSON>}. These keys are
+ * encrypted but not signed, because they include the signing key.
  *
  * <p>A file is read whole or not at all: version first, then checksum, signature, canonical form, and
- * then the fields, whose problems are told all at once.
+ * then the fields, whose problems are reported together.
  */
 public final class MbrFormat {
     /** The version that is written, and the only one that is read. */
@@ -116,7 +116,7 @@ public final class MbrFormat {
         return fields(text, lines(text).body());
     }
 
-    /** The line that follows what {@link #print} gives in a file with keys. */
+    /** Returns the optional last line of the file, which holds the encrypted recovery keys. */
     public static String keysLine(Json keys) {
         return SEALED_KEYS + sha256(keys.print()) + " " + keys.print() + "\n";
     }
@@ -174,7 +174,7 @@ public final class MbrFormat {
                 sumTo + 1);
     }
 
-    /** Tells a newer version apart from damage, where the JSON can still be read. */
+    /** Reports an unsupported version as such, rather than as corruption, if the JSON is readable. */
     private static void refuseOtherVersion(String text, String body) {
         Optional<JsonView> version;
         try {
@@ -243,7 +243,6 @@ public final class MbrFormat {
         }
     }
 
-    /** The fields as JSON, version included. */
     public static Json toJson(Mbr mbr) {
         Json.Builder sites = Json.object();
         mbr.sites()
@@ -253,7 +252,7 @@ public final class MbrFormat {
                                 Json.array(nodes.stream().map(MbrFormat::node).toList())));
         Chunking chunking = mbr.chunking();
         Json.Builder fields = Json.object();
-        if (mbr.revision() > 1) { // until its sites change, older programs can read the file
+        if (mbr.revision() > 1) { // Omitted at revision 1, so that older releases can read the file until the sites change.
             fields.put("revision", mbr.revision());
         }
         mbr.leaving().ifPresent(site -> fields.put("leaving", site.word()));
@@ -301,7 +300,11 @@ public final class MbrFormat {
         return fromJson(json);
     }
 
-    /** Reads the fields. @throws FormatException telling every problem, each with its key path */
+    /**
+     * Parses the JSON fields.
+     *
+     * @throws FormatException listing every problem with its key path
+     */
     public static Mbr fromJson(Json json) {
         JsonView view = json.view();
         Problems problems = new Problems(WHAT, "(fields)");
@@ -384,7 +387,7 @@ public final class MbrFormat {
         return at(view, all -> new Chunking(min, average, max, normalization));
     }
 
-    /** Reads a value and adds the path to what is wrong with it. */
+    /** Applies {@code reader} to the value, adding the key path to any error. */
     private static <T> T at(JsonView view, Function<String, T> reader) {
         try {
             return reader.apply(view.value() instanceof Json.Str(String text) ? text : "");

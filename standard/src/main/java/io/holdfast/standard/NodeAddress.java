@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * @param raftPort Raft (9871)
  * @param sitePort site RPC: SiteAck, promises, seeds, outbox transport (9872)
  * @param roles of {@code backup-server}, {@code catalog-server}, {@code storage}, {@code witness}
- * @param formerHosts those that it has moved from, oldest first; resources and stored identifiers still name them
+ * @param formerHosts the node's previous hosts, oldest first; resources and stored identifiers still name them
  */
 public record NodeAddress(
         String id,
@@ -26,7 +26,6 @@ public record NodeAddress(
     private static final Set<String> ROLES =
             Set.of("backup-server", "catalog-server", "storage", "witness");
 
-    /** Copies the roles and checks every field. */
     public NodeAddress {
         if (!id.matches("[a-z0-9][a-z0-9-]{0,39}")) {
             throw new FormatException(
@@ -59,13 +58,12 @@ public record NodeAddress(
         }
     }
 
-    /** A node that has never moved. */
     public NodeAddress(
             String id, String host, int restPort, int raftPort, int sitePort, Set<String> roles) {
         this(id, host, restPort, raftPort, sitePort, roles, List.of());
     }
 
-    /** The same node at another host, which may be a former one. */
+    /** Returns a copy at the new host, with the current host added to the former hosts. */
     public NodeAddress movedTo(String newHost) {
         List<String> former =
                 Stream.concat(formerHosts.stream(), Stream.of(host))
@@ -74,22 +72,22 @@ public record NodeAddress(
         return new NodeAddress(id, newHost, restPort, raftPort, sitePort, roles, former);
     }
 
-    /** Whether this is its host, or a former one. */
+    /** Whether the given host is this node's current or former host. */
     public boolean isNamedBy(String anyHost) {
         return host.equals(anyHost) || formerHosts.contains(anyHost);
     }
 
-    /** A node that has a store and no other role, at the same ports as this one. */
+    /** Returns a new storage-only node that uses the same ports as this node. */
     public NodeAddress storageBeside(String newId, String newHost) {
         return new NodeAddress(newId, newHost, restPort, raftPort, sitePort, Set.of("storage"));
     }
 
-    /** Whether it has a store and no other role: it follows the cluster state, and no quorum counts it. */
+    /** Whether storage is the node's only role. Such a node follows the cluster state but does not vote. */
     public boolean isStorageNode() {
         return roles.size() == 1 && roles.contains("storage");
     }
 
-    /** Where a node lets roaming agents dial in: three ports above its REST API. */
+    /** Returns the endpoint to which roaming agents connect: the REST port plus 3. */
     public static Endpoint dialIn(Endpoint rest) {
         return Endpoint.of(rest.host(), rest.requirePort() + 3);
     }

@@ -4,16 +4,15 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 
 /**
- * A {@link Deed} as recorded by a node. Node, run and serial identify it, so it enters the audit log once.
+ * An audit event ({@link Deed}) as recorded by a node. Node, run and serial identify it, so it enters the audit log only once.
  *
- * @param node that has noted it; empty for what the cluster state says of itself
- * @param run of that node's process; for the cluster state, its epoch
+ * @param node the recording node; empty for events that the cluster state generates itself
+ * @param run identifies the run of that node's process; for the cluster state, its epoch
  * @param serial counts from 1 within the run, without gaps
- * @param time when it began, by that node's clock
- * @param from the address that the node saw; empty when there is none
- * @param said addresses before that one, which nothing proves
- * @param times how often it happened: refusals of a flood are summed
- * @param deed who did what
+ * @param time when the action began, by that node's clock
+ * @param from the remote address that the node saw; empty if there is none
+ * @param said unverified addresses from which the request claims to have been forwarded
+ * @param times the number of occurrences: a flood of refusals is merged into one event
  */
 public record NotedDeed(
         String node,
@@ -24,12 +23,11 @@ public record NotedDeed(
         String said,
         long times,
         Deed deed) {
-    /** No line of the audit log has more characters. */
+    /** The maximum length of an audit log line, in characters. */
     public static final int MOST_CHARS = 16_000;
 
     private static final Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
 
-    /** Cuts the texts and checks the numbers. */
     public NotedDeed {
         node = Deed.cut(node, 100);
         run = Deed.cut(run, 40);
@@ -40,17 +38,16 @@ public record NotedDeed(
         }
     }
 
-    /** Node and run in one word: the row in which {@link #serial} counts. */
+    /** Returns {@code node/run}, which identifies the sequence that {@link #serial} belongs to. */
     public String source() {
         return node + "/" + run;
     }
 
-    /** As JSON, on one line. */
+    /** Returns the event as one line of JSON. */
     public String line() {
         return fields().build().print();
     }
 
-    /** Reads {@link #line}. @throws FormatException when it is none */
     public static NotedDeed parse(String line) {
         return of(Json.parse(line, MOST_CHARS));
     }

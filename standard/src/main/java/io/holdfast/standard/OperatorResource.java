@@ -9,24 +9,21 @@ import java.util.UUID;
  * certificate itself carries the permissions.
  *
  * @param name as in the certificate; unique
- * @param until when the certificate ends, {@code 2028-12-17T19:00:00Z}
- * @param enrolledBy the operator who made it; of the first one, itself
- * @param rights what the certificate was made with
+ * @param until when the certificate expires, {@code 2028-12-17T19:00:00Z}
+ * @param enrolledBy the operator who enrolled this one; the first operator names itself
+ * @param rights the rights that the certificate was issued with
  */
 public record OperatorResource(String name, String until, String enrolledBy, Rights rights) {
-    /** Checks every field. */
     public OperatorResource {
         ResourceInfo.require("operator name", name);
         ResourceInfo.require("end of an operator's certificate", until);
         ResourceInfo.require("who enrolled an operator", enrolledBy);
     }
 
-    /** An administrator. */
     public OperatorResource(String name, String until, String enrolledBy) {
         this(name, until, enrolledBy, Rights.ADMINISTRATOR);
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static OperatorResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.OPERATOR);
         return new OperatorResource(
@@ -38,7 +35,6 @@ public record OperatorResource(String name, String until, String enrolledBy, Rig
                         .orElse(Rights.ADMINISTRATOR));
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new TreeMap<>(Map.of("until", until, "enrolledBy", enrolledBy));
         if (!rights.isAdministrator()) {

@@ -7,41 +7,41 @@ import java.util.stream.Collectors;
 
 /** How a restore treats files that already exist in the target. */
 public enum Overwrite {
-    /** It does not begin: a whole tree needs an empty folder, chosen paths need their names there to be free. */
+    /** Refuses to start unless the target folder is empty or, for selected paths, none of them exists there. */
     REFUSE,
 
-    /** They stay; what is missing is restored. */
+    /** Keeps existing files and restores only missing ones. */
     NEVER,
 
-    /** Those that were changed before the backup's are replaced. */
+    /** Replaces files that are older than the backed-up version. */
     OLDER,
 
-    /** Those whose content or time differ from the backup's are replaced: so an interrupted restore goes on. */
+    /** Replaces files whose content or time differs from the backup, which resumes an interrupted restore. */
     CHANGED,
 
-    /** All are replaced. */
+    /** Replaces all existing files. */
     ALWAYS;
 
     private static final String PARAM = "overwrite";
 
-    /** As people write it. */
+    /** Returns the lower-case name used in commands. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Whether something may be replaced. */
+    /** Whether this mode may replace existing files. */
     public boolean replaces() {
         return this != REFUSE && this != NEVER;
     }
 
-    /** What the output of a restore says; {@link #REFUSE} when nothing. @throws FormatException for what is no way */
+    /** Reads the mode from a restore's output identifier; {@link #REFUSE} if it has none. */
     public static Overwrite of(Identifier output) {
         return output.params().contains(new Identifier.Param.Positional(PARAM))
                 ? ALWAYS
                 : output.param(PARAM).map(Overwrite::ofWord).orElse(REFUSE);
     }
 
-    /** What says so in an output; empty for {@link #REFUSE}. */
+    /** Returns the identifier parameter that selects this mode; empty for {@link #REFUSE}. */
     public Optional<Identifier.Param> param() {
         return switch (this) {
             case REFUSE -> Optional.empty();
@@ -50,7 +50,11 @@ public enum Overwrite {
         };
     }
 
-    /** Reads {@link #word}. @throws FormatException naming those that there are */
+    /**
+     * Parses a mode name, ignoring case.
+     *
+     * @throws FormatException listing the valid names
+     */
     public static Overwrite ofWord(String word) {
         return Arrays.stream(values())
                 .filter(one -> one.word().equals(Letters.lower(word)))

@@ -11,17 +11,17 @@ import java.util.regex.Pattern;
  * The typed view of a resource of type {@code owner}: a person or a team whose name clients carry as their {@link
  * ClientResource#owner}.
  *
- * @param name as clients have it
+ * @param name the name by which clients refer to it
  * @param people the users who act for it; at most {@value #MOST_PEOPLE}
- * @param testFolder on each of its clients: where they may put copies; without one they can test no restore
- * @param testProgram in the folder {@code hooks} of these clients' agents: makes a container or a machine of a test
+ * @param testFolder the folder on each client for test restores, which are impossible without it
+ * @param testProgram a program in the agents' {@code hooks} folder that turns a test restore into a container or machine
  */
 public record OwnerResource(
         String name,
         List<String> people,
         Optional<String> testFolder,
         Optional<String> testProgram) {
-    /** The free field with the permit by which its clients lend each other their backups. */
+    /** Optional field: the permit that lets this owner's clients restore each other's backups. */
     public static final String PERMIT = "permit";
 
     /** How many people one owner may have. */
@@ -31,7 +31,6 @@ public record OwnerResource(
     private static final Pattern FOLDER =
             Pattern.compile("(/(?!\\.\\.?(/|$))[\\w.@+-]{1,100}){1,20}");
 
-    /** Checks every field, and copies the list. */
     public OwnerResource {
         ResourceInfo.require("owner name", name);
         people = people.stream().distinct().toList();
@@ -54,7 +53,6 @@ public record OwnerResource(
         testProgram.ifPresent(BackupRules::requireProgram);
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static OwnerResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.OWNER);
         return new OwnerResource(
@@ -64,7 +62,6 @@ public record OwnerResource(
                 info.optional("testProgram"));
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new HashMap<>();
         if (!people.isEmpty()) {

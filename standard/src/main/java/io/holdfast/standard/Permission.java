@@ -2,7 +2,7 @@ package io.holdfast.standard;
 
 /** Something that a person may be allowed to do. A {@link Rights.Role} is a set of these. */
 public enum Permission {
-    /** See the cluster, clients, jobs and backups; no names of files. */
+    /** View the cluster, clients, jobs and backups, but not file names. */
     VIEW(true, "see this"),
     /** See names of files, find and restore them. */
     RESTORE(true, "see and restore files"),
@@ -10,23 +10,23 @@ public enum Permission {
     BACK_UP(true, "start or cancel backups"),
     /** Add, change and retire clients. */
     CLIENTS(true, "change clients"),
-    /** Place and release legal holds, and take back what is to end. */
+    /** Place and release legal holds, and cancel pending expirations. */
     HOLD(true, "hold or keep backups"),
-    /** End backups before their time. */
+    /** Expire backups before their retention ends. */
     EXPIRE(true, "expire backups"),
     /** Change policies, schedules and groups. */
     PLAN(false, "change policies, schedules or groups"),
     /** Verify stores, collect garbage, test alerts. */
     MAINTAIN(false, "look after stores and alerts"),
-    /** Fail over, go home, rehearse, and change the Replication table. */
+    /** Fail over, fail back, run rehearsals, and change the Replication table. */
     MOVE(false, "move between the sites"),
     /** Read the audit log, and who has access. */
     AUDIT(false, "see who has access and who did what"),
-    /** Shut a client or a person out. */
+    /** Revoke the access of a client or a person. */
     REVOKE(false, "revoke certificates"),
-    /** Be the second pair of eyes. */
+    /** Approve or reject requests that need two-person approval. */
     APPROVE(false, "approve or reject requests"),
-    /** Look after the clients that the cluster state gives to a data owner: through the portal, and in no other way. */
+    /** Manage a data owner's clients, through the portal only. */
     OWN(false, "act for a data owner"),
     /** All the rest: people, keys, nodes, sites, devices, alerts, settings. */
     ADMINISTER(false, "administer the cluster");
@@ -39,12 +39,12 @@ public enum Permission {
         this.deed = deed;
     }
 
-    /** Whether it can be had for some clients alone. A role with a scope gives no other kind. */
+    /** Whether the permission can be limited to some clients. Scoped roles grant only such permissions. */
     public boolean isAboutClients() {
         return aboutClients;
     }
 
-    /** Words that go on after "may": {@code change clients}. */
+    /** Returns a verb phrase for messages, such as {@code change clients}. */
     public String deed() {
         return deed;
     }

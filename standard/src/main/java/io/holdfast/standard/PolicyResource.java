@@ -13,7 +13,7 @@ import java.util.UUID;
  * <table>
  * <caption>Its keys</caption>
  * <tr><th>key</th><th>value</th><th></th></tr>
- * <tr><td>{@code retention}</td><td>in the words of {@link Retention}</td><td>required</td></tr>
+ * <tr><td>{@code retention}</td><td>the text form of {@link Retention}</td><td>required</td></tr>
  * <tr><td>{@code retentionDr}</td><td>the same, for the DR site</td><td>absent: as {@code retention}</td></tr>
  * <tr><td>{@code drMayExpireFirst}</td><td>{@code true} or {@code false}</td><td>absent: {@code false}</td></tr>
  * <tr><td>{@code lock}</td><td>a duration such as {@code P30D}, or {@code until-expiry}</td><td>absent: none</td></tr>
@@ -34,9 +34,9 @@ import java.util.UUID;
  * @param greenAt what makes a job green
  * @param lock how long a piece is immutable, even for operators: each store counts it by its own clock from the piece's commit.
  *     Zero: not at all. It can be made longer, never shorter
- * @param rpo no more may be lost than what changed in so long: clients are backed up as often as that needs
- * @param rto a client must be restored within that time; restores measure whether it is
- * @param maxShrink a backup warns, and displaces no good one, when a source has lost more than so many percent of its files
+ * @param rpo the recovery point objective; clients are backed up often enough to meet it
+ * @param rto the recovery time objective, against which restores are measured
+ * @param maxShrink a backup warns, and displaces no good one, when a source has lost more than this percentage of its files
  * @param quota bytes that each of its clients may send within 30 days
  * @param lockUntilExpiry whether each piece is locked for as long as {@code retention} is known to keep it. {@code lock} is then
  *     the duration in {@code retention}, which every piece gets; those that a count keeps get more
@@ -53,56 +53,51 @@ public record PolicyResource(
         int maxShrink,
         Optional<Long> quota,
         boolean lockUntilExpiry) {
-    /** The {@link #maxShrink} of a policy that names none. */
+    /** The default {@link #maxShrink}, in percent. */
     public static final int USUAL_SHRINK = 50;
 
     private static final String MAX_SHRINK = "maxShrink";
 
-    /** Key of the retention at local. */
     public static final String RETENTION = "retention";
 
-    /** Key of the retention at DR. */
     public static final String RETENTION_DR = "retentionDr";
 
-    /** Key of the leave for DR to let a piece go first. */
     public static final String DR_MAY_EXPIRE_FIRST = "drMayExpireFirst";
 
-    /** Key of the lock, in a policy and in the free fields of the pieces that were made under it. */
+    /** The key of the lock duration, both in a policy and in the optional fields of its backups. */
     public static final String LOCK = "lock";
 
-    /** The lock of a policy that follows its retention. Pieces always have a duration. */
+    /** The lock value that locks backups until they expire. Only for policies: a backup's lock is always a duration. */
     public static final String UNTIL_EXPIRY = "until-expiry";
 
     /** Key of the quota, in a policy and in a client. */
     public static final String QUOTA = "quota";
 
-    /** The quota {@code none}: a client that has it is free of its policy's. */
+    /** The value of quota {@code none}, which exempts a client from its policy's quota. */
     public static final long NO_QUOTA = Long.MAX_VALUE;
 
     private static final String NONE = "none";
 
-    /** Key of the RPO. */
     public static final String RPO = "rpo";
 
-    /** Key of the RTO. */
     public static final String RTO = "rto";
 
-    /** A backup a minute is more than a client can bear; a year is none. */
+    /** More frequent backups would overload a client. */
     private static final Duration LEAST_RPO = Duration.ofMinutes(5);
 
     private static final Duration LEAST_RTO = Duration.ofMinutes(1);
     private static final Duration MOST = Duration.ofDays(366);
 
-    /** Ten years: a slip of the pen must not fill the disks for a century. */
+    /** Ten years, so that a typo cannot lock up disk space for a century. */
     public static final Duration MAX_LOCK = Duration.ofDays(3660);
 
-    /** What makes a backup green, each level beyond the one before. */
+    /** The protection level at which a backup is shown green. Each level includes the previous one. */
     public enum GreenAt {
-        /** Its data piece is whole at the active site, and its record is in the resource DB. */
+        /** The backup is complete at the active site and recorded in the cluster state. */
         LOCAL("local"),
-        /** The other site has acknowledged its record, too: it knows that the piece exists. */
+        /** The other site has also acknowledged the backup's record, but may not have its data yet. */
         DR_LOG("dr-log"),
-        /** The piece is DR_PROTECTED: it can be restored at the other site. */
+        /** The backup is DR_PROTECTED: it can be restored at the other site. */
         DR_DATA("dr-data");
 
         private final String word;
@@ -111,12 +106,11 @@ public record PolicyResource(
             this.word = word;
         }
 
-        /** The word in files and on screens. */
+        /** Returns the name that is stored and displayed, such as {@code dr-log}. */
         public String word() {
             return word;
         }
 
-        /** Reads {@link #word()}. */
         public static GreenAt ofWord(String word) {
             for (GreenAt value : values()) {
                 if (value.word.equals(word)) {
@@ -127,7 +121,6 @@ public record PolicyResource(
         }
     }
 
-    /** Checks every field. */
     public PolicyResource {
         ResourceInfo.require("policy name", name);
         rpo.ifPresent(time -> requireTime(name, RPO, time, LEAST_RPO));
@@ -179,7 +172,6 @@ public record PolicyResource(
         }
     }
 
-    /** With a lock of one duration. */
     public PolicyResource(
             String name,
             Retention retention,
@@ -205,7 +197,6 @@ public record PolicyResource(
                 false);
     }
 
-    /** Without an RPO and an RTO. */
     public PolicyResource(
             String name,
             Retention retention,
@@ -226,7 +217,6 @@ public record PolicyResource(
                 Optional.empty());
     }
 
-    /** Without a lock, too. */
     public PolicyResource(
             String name,
             Retention retention,
@@ -236,15 +226,14 @@ public record PolicyResource(
         this(name, retention, retentionDr, drMayExpireFirst, greenAt, Duration.ZERO);
     }
 
-    /** Both sites keep equally long. */
     public PolicyResource(String name, Retention retention, GreenAt greenAt) {
         this(name, retention, Optional.empty(), false, greenAt);
     }
 
     /**
-     * The lock among some fields; zero when there is none.
+     * Parses the {@value #LOCK} field; zero if it is absent.
      *
-     * @throws FormatException when it is no duration of days
+     * @throws FormatException unless it is a duration of at most {@link #MAX_LOCK}
      */
     public static Duration lock(Map<String, String> fields) {
         String text = fields.getOrDefault(LOCK, "");
@@ -260,7 +249,8 @@ public record PolicyResource(
                 return lock.get();
             }
         } catch (FormatException _) {
-            // Clauses are no help to somebody who wants a lock.
+            // Reported below: the parser's message describes retention clauses, which a lock does
+            // not accept.
         }
         throw new FormatException(
                 "lock", text, 0, "a duration such as P30D, at most P3660D; or " + UNTIL_EXPIRY);
@@ -273,35 +263,33 @@ public record PolicyResource(
                 .equalsIgnoreCase(UNTIL_EXPIRY);
     }
 
-    /** Whether any of its pieces are locked. */
+    /** Whether the policy applies a retention lock to its backups. */
     public boolean locks() {
         return lockUntilExpiry || !lock.isZero();
     }
 
-    /** Its lock, in words that follow "locked": {@code for P30D}. Only where it {@link #locks}. */
+    /** Describes the lock for messages, such as {@code for P30D}. Valid only if {@link #locks} is true. */
     public String lockText() {
         return lockUntilExpiry ? "until expiry (" + retention + ")" : "for " + Retention.of(lock);
     }
 
-    /** Whether the words alone say that no new piece is locked for less time than under {@code other}. */
+    /** Whether this policy is certain to lock every new backup at least as long as {@code other} does. */
     public boolean locksAllOf(PolicyResource other) {
         return other.lockUntilExpiry
                 ? lockUntilExpiry && timed(retention).keepsAllOf(timed(other.retention))
                 : lock.compareTo(other.lock) >= 0;
     }
 
-    /** Without {@code last}, which gives no lock. */
+    /** Drops the {@code last} clause, which has no known expiry and so locks nothing. */
     private static Retention timed(Retention all) {
         return new Retention(
                 all.keepFor(), 0, all.daily(), all.weekly(), all.monthly(), all.yearly());
     }
 
-    /** How long a site keeps, by its own words. */
     public Retention retentionAt(Site site) {
         return site == Site.DR ? retentionDr.orElse(retention) : retention;
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static PolicyResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.POLICY);
         boolean untilExpiry = isLockUntilExpiry(resource.info());
@@ -331,7 +319,7 @@ public record PolicyResource(
         return info.optional(QUOTA).map(text -> info.parse(QUOTA, text, PolicyResource::quota));
     }
 
-    /** A number without its unit would stop all backups. */
+    /** Rejects quotas below 1 MB: a forgotten unit would stop all backups. */
     private static long quota(String text) {
         long bytes =
                 ParserSupport.trim(text).equalsIgnoreCase(NONE) ? NO_QUOTA : ByteSize.parse(text);
@@ -354,7 +342,6 @@ public record PolicyResource(
         return Integer.parseInt(number);
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new TreeMap<>();
         info.put(RETENTION, retention.toString());

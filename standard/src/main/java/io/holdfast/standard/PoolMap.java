@@ -13,25 +13,23 @@ import java.util.stream.IntStream;
  *
  * @param version 1 for a pool's first map, one more with each new one
  * @param members 1 to {@value #MAX_MEMBERS}, each once
- * @param owners for each partition, the place of its owner in {@code members}
+ * @param owners for each partition, the index of its owner in {@code members}
  */
 public record PoolMap(long version, List<Member> members, List<Integer> owners) {
-    /** Of every pool. */
     public static final int PARTITIONS = 1024;
 
-    /** Of one pool. */
     public static final int MAX_MEMBERS = 16;
 
-    /** Gives each partition to the node that draws the highest lot for it: a new node takes, and nothing else moves. */
+    /** Rendezvous hashing: each partition goes to the node with the highest score, so data moves only to a new node. */
     public static final Placer RENDEZVOUS =
             nodes ->
                     IntStream.range(0, PARTITIONS)
                             .mapToObj(partition -> highest(nodes, Set.of(), partition))
                             .toList();
 
-    /** Shares out the partitions. */
+    /** Assigns partitions to nodes. */
     public interface Placer {
-        /** For each partition, the place of its owner in {@code nodes}. */
+        /** Returns, for each partition, the index of its owner in {@code nodes}. */
         List<Integer> owners(List<String> nodes);
     }
 
@@ -42,7 +40,6 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
      * @param endpoint where it is dialled, with a port
      */
     public record Member(String node, Endpoint endpoint) {
-        /** Checks both. */
         public Member {
             if (!node.matches("[a-z0-9][a-z0-9-]{0,39}") || endpoint.port().isEmpty()) {
                 throw new FormatException(
@@ -50,7 +47,6 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
             }
         }
 
-        /** Reads what {@link #print} wrote. */
         static List<Member> parse(String text) {
             List<Member> members = new ArrayList<>();
             for (String one : text.isEmpty() ? new String[0] : text.split(",", -1)) {
@@ -71,7 +67,6 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
         }
     }
 
-    /** Copies the lists, and checks them. */
     public PoolMap {
         members = List.copyOf(members);
         owners = List.copyOf(owners);
@@ -95,7 +90,6 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
         }
     }
 
-    /** A map of these members. */
     public static PoolMap of(long version, List<Member> members, Placer placer) {
         return new PoolMap(
                 version, members, placer.owners(members.stream().map(Member::node).toList()));
@@ -112,9 +106,9 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
     }
 
     /**
-     * Who keeps the chunk whose id begins so.
+     * Returns the member that stores chunks with this id prefix.
      *
-     * @param absent nodes that keep nothing now; not all of them
+     * @param absent the nodes that are unavailable; must not be all members
      */
     public Member owner(long prefix, Set<String> absent) {
         int partition = partition(prefix);
@@ -124,7 +118,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
                 : owner;
     }
 
-    /** Whether that is this node, with nobody absent. */
+    /** Whether the node owns chunks with this id prefix when all members are present. */
     public boolean isOwner(String node, long prefix) {
         return owner(prefix, Set.of()).node().equals(node);
     }
@@ -151,7 +145,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
         return best;
     }
 
-    /** The last steps of SplitMix64, over the partition and each letter of the name. Every program must draw the same. */
+    /** Hashes the partition and node name with the SplitMix64 finalizer. Must be identical in every release. */
     private static long lot(String node, int partition) {
         long z = partition;
         for (int i = 0; i < node.length(); i++) {
@@ -170,7 +164,6 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
         return text.toString();
     }
 
-    /** Reads what {@link #print} wrote. @throws FormatException for anything else */
     public static PoolMap parse(String text) {
         String[] words = text.length() > 8 * PARTITIONS ? new String[0] : text.split(" ", -1);
         if (words.length != 3

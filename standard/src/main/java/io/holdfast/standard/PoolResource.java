@@ -14,19 +14,18 @@ import java.util.stream.Stream;
  * The typed view of a resource of type {@code pool}: the storages of one site that serve as one. The leader writes it, from a
  * device's configuration. A change has three steps: {@link #wish}, {@link #switched}, {@link #drained}.
  *
- * @param storage the address that identifiers have for it, at its site: that of the storage which it once was
- * @param map by which chunks are sent
- * @param next the map that members fetch their shares for, before it becomes {@code map}
- * @param leaving in neither map, but they may still have chunks that nobody else has
+ * @param storage the pool's address in identifiers: that of the single storage from which it grew
+ * @param map the map that routes chunks now
+ * @param next the pending map, which replaces {@code map} once members have fetched their shares
+ * @param leaving former members that may still hold the only copy of some chunks
  */
 public record PoolResource(
         Endpoint storage, PoolMap map, Optional<PoolMap> next, List<Member> leaving) {
-    /** Copies the list. */
     public PoolResource {
         leaving = List.copyOf(leaving);
     }
 
-    /** What a single storage is before it gets company. */
+    /** Returns a pool with a single member. */
     public static PoolResource of(Member only) {
         return new PoolResource(
                 only.endpoint(),
@@ -35,12 +34,12 @@ public record PoolResource(
                 List.of());
     }
 
-    /** The map whose shares the members are to have. */
+    /** Returns the target map: the pending one during a rebalance, otherwise the current one. */
     public PoolMap goal() {
         return next.orElse(map);
     }
 
-    /** Everybody who may have a chunk of it. */
+    /** Returns every member that may hold chunks: current, joining and leaving. */
     public List<Member> members() {
         return Stream.of(map.members(), goal().members(), leaving)
                 .flatMap(List::stream)
@@ -48,12 +47,11 @@ public record PoolResource(
                 .toList();
     }
 
-    /** The member of this id. */
     public Optional<Member> member(String node) {
         return members().stream().filter(member -> member.node().equals(node)).findFirst();
     }
 
-    /** Whether a node is to be a member, and has never been sent anything. */
+    /** Whether the node is only in the pending map, so that no chunks have been routed to it yet. */
     public boolean isJoining(String node) {
         return goal().nodes().contains(node)
                 && !map.nodes().contains(node)
@@ -65,7 +63,7 @@ public record PoolResource(
         return next.isPresent() ? "moving" : leaving.isEmpty() ? "steady" : "draining";
     }
 
-    /** With these members as its goal, also while another change is in progress. */
+    /** Returns a copy that rebalances towards the given members, replacing any pending map. */
     public PoolResource wish(List<Member> wished, PoolMap.Placer placer) {
         if (Set.copyOf(wished).equals(Set.copyOf(goal().members()))) {
             return this;
@@ -77,7 +75,7 @@ public record PoolResource(
                 leaving);
     }
 
-    /** Once the members of the next map have their shares: chunks are sent by it. */
+    /** Returns a copy with the pending map made current. Call once its members have fetched their shares. */
     public PoolResource switched() {
         PoolMap goal = goal();
         return new PoolResource(
@@ -87,12 +85,11 @@ public record PoolResource(
                 members().stream().filter(member -> !goal.members().contains(member)).toList());
     }
 
-    /** Once nobody needs those who leave. */
+    /** Returns a copy without the leaving members. Call once their chunks are no longer needed. */
     public PoolResource drained() {
         return new PoolResource(storage, map, next, List.of());
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static PoolResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.POOL);
         return new PoolResource(
@@ -102,7 +99,6 @@ public record PoolResource(
                 Member.parse(resource.info().getOrDefault("leaving", "")));
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         return ResourceInfo.resource(id, Resource.Type.POOL, storage.toString(), info());
     }
@@ -116,7 +112,10 @@ public record PoolResource(
         return info;
     }
 
-    /** All of it in one text: two members agree on the pool when theirs are equal. A version alone may be given twice, after a failover. */
+    /**
+     * Returns the whole layout as text, which members compare to check that they agree. The version is not enough, because a
+     * failover can reuse one.
+     */
     public String print() {
         return info().entrySet().stream()
                 .map(field -> field.getKey() + " " + field.getValue())

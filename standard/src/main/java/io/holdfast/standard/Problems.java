@@ -19,13 +19,12 @@ public final class Problems {
     private final String text;
     private final List<FormatException> found = new ArrayList<>();
 
-    /** Problems of {@code what}, read from {@code text}. */
     public Problems(String what, String text) {
         this.what = what;
         this.text = text;
     }
 
-    /** What the reader gives, or empty and one more problem. */
+    /** Returns the reader's result, or records its {@link FormatException} and returns empty. */
     public <T> Optional<T> attempt(Supplier<T> reader) {
         try {
             return Optional.of(reader.get());
@@ -35,17 +34,14 @@ public final class Problems {
         }
     }
 
-    /** Adds one that was found otherwise. */
     public void add(FormatException problem) {
         found.add(problem);
     }
 
-    /** All so far, in the order found. */
     public List<FormatException> found() {
         return List.copyOf(found);
     }
 
-    /** Throws one exception that tells all problems, if there are any. */
     public void throwIfAny() {
         if (found.size() == 1) {
             throw found.getFirst();

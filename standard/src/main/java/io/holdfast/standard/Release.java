@@ -13,13 +13,12 @@ public record Release(int major, int minor, int patch) implements Comparable<Rel
     private static final Pattern FORM =
             Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
 
-    /** This program's version, and the POMs' {@code revision}. Packages, images and charts ask the program. */
+    /** This build's version. Must equal the POMs' {@code revision}; packages, images and charts derive theirs from it. */
     public static final Release CURRENT = new Release(0, 4, 0);
 
-    /** The oldest one that can be in one cluster with this program. Stored data of older ones opens, too. */
+    /** The oldest release that can run in the same cluster as this one. Data stored by older releases is still readable. */
     public static final Release OLDEST_PEER = new Release(0, 2, 0);
 
-    /** What a program says of itself; empty when that is no version. */
     public static Optional<Release> parse(String text) {
         Matcher parts = FORM.matcher(text);
         if (!parts.matches()) {
@@ -32,7 +31,6 @@ public record Release(int major, int minor, int patch) implements Comparable<Rel
                         parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3))));
     }
 
-    /** Older ones first. */
     @Override
     public int compareTo(Release other) {
         return Comparator.comparingInt(Release::major)

@@ -5,16 +5,14 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The typed view of a resource of type {@code replication}: an endpoint of the local site and what
- * stands for it at DR. Its resource name is the local endpoint, so that each has one row. Many
- * local endpoints may share a remote one.
+ * The typed view of a resource of type {@code replication}: an endpoint of the local site and its counterpart at DR.
+ * Its resource name is the local endpoint, so that each has one row. Many local endpoints may share a remote one.
  *
  * @param local with a port, or without for every port of the host that has no row of its own
  * @param remote with a port, or without to keep the port that was asked for; never with a port when
  *     {@code local} has none
  */
 public record ReplicationResource(Endpoint local, Endpoint remote) {
-    /** Checks that the two fit. */
     public ReplicationResource {
         if (local.port().isEmpty() && remote.port().isPresent()) {
             throw new FormatException(
@@ -29,7 +27,6 @@ public record ReplicationResource(Endpoint local, Endpoint remote) {
         }
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static ReplicationResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.REPLICATION);
         return new ReplicationResource(
@@ -51,7 +48,6 @@ public record ReplicationResource(Endpoint local, Endpoint remote) {
         return Endpoint.ofHost(host).toString();
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new TreeMap<>();
         info.put("localIp", local.host());

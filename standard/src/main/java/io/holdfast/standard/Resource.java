@@ -14,7 +14,7 @@ import java.util.UUID;
  * @param domain region or department, free text: {@code North Africa}
  * @param category {@code critical}, {@code non-critical}, or empty
  * @param name unique among the resources of its type
- * @param type what it is
+ * @param type determines which info fields it has
  * @param info resource-dependent info, sorted by key
  * @param catalog if it is a client, the name of its catalog resource
  * @param optional free fields, sorted by key
@@ -28,7 +28,6 @@ public record Resource(
         Map<String, String> info,
         Optional<String> catalog,
         Map<String, String> optional) {
-    /** Copies the maps, sorted. */
     public Resource {
         if (name.isBlank() || name.length() > 200) {
             throw new FormatException("resource name", name, 0, "1 to 200 characters, not blank");
@@ -43,14 +42,12 @@ public record Resource(
                 : Collections.unmodifiableSortedMap(new TreeMap<>(map));
     }
 
-    /** The same with one free field set. */
     public Resource withOptional(String field, String value) {
         Map<String, String> more = new TreeMap<>(optional);
         more.put(field, value);
         return new Resource(id, domain, category, name, type, info, catalog, more);
     }
 
-    /** What a resource is. */
     public enum Type {
         /** A system whose data is backed up. */
         CLIENT,
@@ -58,15 +55,15 @@ public record Resource(
         GROUP,
         /** A backup storage: an address that a storage media agent owns. */
         DEVICE,
-        /** The storages of one site that serve as one, and who of them keeps which chunks. */
+        /** The storages of one site that act as one, with the assignment of chunks to them. */
         POOL,
         /** When jobs start. */
         SCHEDULE,
-        /** How long data is kept, and what a green job needs. */
+        /** Retention, lock, quota and recovery objectives for backups. */
         POLICY,
         /** A catalog and the endpoint that serves it. */
         CATALOG,
-        /** A local endpoint and its remote one. */
+        /** Maps an endpoint of the local site to its counterpart at DR. */
         REPLICATION,
         /** A dedup domain with its sealed keys. */
         DOMAIN_KEY,
@@ -76,11 +73,11 @@ public record Resource(
         GROUP_RESTORE,
         /** Whom to call when a site does not answer. */
         CONTACT,
-        /** An agent, node or operator who may join, once. */
+        /** A one-time invitation for an agent, node or operator to join. */
         INVITATION,
-        /** What waits, or has waited, for a second person. */
+        /** A pending or decided request for two-person approval. */
         APPROVAL,
-        /** The people of whom two must agree to what destroys; there is at most one. */
+        /** The two-person approval setting and its approvers; there is at most one. */
         FOUR_EYES,
         /** Somebody with an operator's certificate. */
         OPERATOR,
@@ -92,17 +89,17 @@ public record Resource(
         OWNER,
         /** A server of the data owners' portal. */
         PORTAL,
-        /** What a data owner has said of a restore test, signed. */
+        /** A data owner's signed verdict on a restore test. */
         VERDICT,
-        /** What is kept about a person or a client: settings, a hand-over, a message, marks on backups. */
+        /** Portal data about a person or a client: settings, a hand-over, a message, or marks on backups. */
         OWNER_NOTE,
         /** The packages of a method, and which version each client is to have; signed. */
         METHOD,
         /** The keys with which a vendor of packages signs; signed. */
         VENDOR,
-        /** Who is told what, and how. */
+        /** The recipients, filters and channel of notifications. */
         ALERT,
-        /** Certificates that nobody accepts any more. */
+        /** Revoked certificates. */
         REVOCATION,
         /** The rate limits of the link between the sites; there is at most one. */
         LINK;

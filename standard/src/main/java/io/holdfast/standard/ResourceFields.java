@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * nothing. Free-form notes belong in {@link Resource#optional}.
  */
 public final class ResourceFields {
-    /** A field that ends so stands for all that begin like it. */
+    /** A known field that ends with this matches every field with the same prefix. */
     private static final String ANY = "*";
 
     private static final Map<Resource.Type, List<String>> KNOWN =
@@ -71,11 +71,11 @@ public final class ResourceFields {
 
     private ResourceFields() {}
 
-    /** Refuses a field that nothing reads. @throws FormatException naming it and those that there are */
+    /** Throws a {@link FormatException} that lists the valid fields if the resource has an unknown one. */
     public static void requireKnown(Resource resource) {
         Optional<List<String>> known = Optional.ofNullable(KNOWN.get(resource.type()));
         if (known.isEmpty()) {
-            return; // written by programs alone
+            return; // not a user-editable type
         }
         for (String field : resource.info().keySet()) {
             if (known.get().stream().noneMatch(k -> fits(k, field))) {
@@ -89,8 +89,8 @@ public final class ResourceFields {
     }
 
     /**
-     * A resource as its typed view writes it: with every field checked, and those that have a value without being
-     * written. What programs alone write, and free fields, stay as they are.
+     * Validates the resource and returns its stored form, with defaults filled in. Optional fields and internal resource types
+     * are unchanged.
      *
      * @throws FormatException naming the resource and the field
      */

@@ -39,7 +39,6 @@ public final class ResourceFormat {
         return fromJson(json.view());
     }
 
-    /** Reads the JSON form at a place within a larger value. */
     public static Resource fromJson(JsonView view) {
         view.requireOnly(KEYS);
         UUID id = view.uuid("id");

@@ -14,7 +14,7 @@ final class ResourceInfo {
         this.resource = resource;
     }
 
-    /** The info of a resource that must be of this type. */
+    /** Wraps the resource, after checking that it has the expected type. */
     static ResourceInfo of(Resource resource, Resource.Type type) {
         if (resource.type() != type) {
             throw new FormatException(

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  *
  * @param keepFor kept this long after the backup, positive; empty when no clause says so
  * @param last how many of the newest are kept
- * @param daily of how many of the newest days (in the schedule's zone) that have a piece the newest piece is kept
+ * @param daily keeps the newest backup of each of this many most recent days that have one, in the schedule's zone
  * @param weekly the same for ISO weeks
  * @param monthly the same for months
  * @param yearly the same for years
@@ -33,7 +33,6 @@ public record Retention(
     private static final String FORM =
             "clauses such as 'P30D, last 3, daily 7, weekly 4, monthly 12, yearly 5', or 'forever'";
 
-    /** Checks the ranges. */
     public Retention {
         if (keepFor.isPresent()
                 && (!keepFor.get().isPositive() || keepFor.get().compareTo(MAX_KEEP) > 0)) {
@@ -46,7 +45,6 @@ public record Retention(
         }
     }
 
-    /** Keeps for a duration alone. */
     public static Retention of(Duration keepFor) {
         return new Retention(Optional.of(keepFor), 0, 0, 0, 0, 0);
     }
@@ -56,20 +54,17 @@ public record Retention(
         return equals(FOREVER);
     }
 
-    /** Whether a count may keep a piece longer than {@link #keepFor}. */
+    /** Whether any count clause is set, which may keep a backup longer than {@link #keepFor}. */
     public boolean counts() {
         return last + daily + weekly + monthly + yearly > 0;
     }
 
-    /** How long a piece is kept at most, when that is known from the start: no count may keep it longer. */
+    /** Returns the fixed lifetime of a backup; empty if count clauses apply or nothing expires. */
     public Optional<Duration> certainly() {
         return counts() ? Optional.empty() : keepFor;
     }
 
-    /**
-     * Whether the words alone say that this lets a piece go which {@code other} still keeps. Counts cannot
-     * be compared so: where they decide, the answer is no.
-     */
+    /** Whether this certainly expires a backup that {@code other} keeps. False if that depends on count clauses. */
     public boolean isSurelyShorterThan(Retention other) {
         if (other.forever()) {
             return !forever();
@@ -79,7 +74,7 @@ public record Retention(
                 .orElse(false);
     }
 
-    /** Whether the words alone say that this keeps every piece which {@code other} does: no clause is less. */
+    /** Whether every clause is at least as large as in {@code other}, so that this keeps all that {@code other} keeps. */
     public boolean keepsAllOf(Retention other) {
         if (forever() || other.forever()) {
             return forever();
@@ -154,7 +149,6 @@ public record Retention(
         return new FormatException("retention", text, 0, expected);
     }
 
-    /** The text form; {@link #parse} reads it. */
     @Override
     public String toString() {
         if (forever()) {

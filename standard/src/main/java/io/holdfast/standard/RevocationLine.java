@@ -13,13 +13,11 @@ import java.util.Optional;
  */
 public record RevocationLine(
         String said, String cluster, Instant until, List<String> subjects, List<String> proof) {
-    /** The first word. */
+    /** The format marker that starts every revocation line. */
     public static final String MAGIC = "holdfast-revocation-1";
 
-    /** Of a whole line. */
     static final int MAX_CHARS = 20_000;
 
-    /** Empty for what is no such line. */
     public static Optional<RevocationLine> parse(String text) {
         List<String> words = text.length() > MAX_CHARS ? List.of() : List.of(text.split(" ", -1));
         if (words.size() < 5 || !words.getFirst().equals(MAGIC)) {

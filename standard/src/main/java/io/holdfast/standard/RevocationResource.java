@@ -5,17 +5,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The typed view of a resource of type {@code revocation}: certificates that nobody accepts any more. Such a
- * resource is never changed or deleted; what it names is enrolled anew.
+ * The typed view of a resource of type {@code revocation}: revoked certificates. Such a
+ * resource is never changed or deleted; its subjects must be enrolled again.
  *
  * @param name what and when, unique: {@code node/l1 2026-12-17T19:00:00Z}
- * @param signed the operator's signed line, which says whose certificates and until when they had begun
+ * @param signed the operator's signed line, which names the subjects and the latest start of validity that is revoked
  * @param who the operator
  * @param reason why, for display; maybe empty
  */
 public record RevocationResource(String name, String signed, String who, String reason) {
 
-    /** Checks every field. */
     public RevocationResource {
         ResourceInfo.require("revocation name", name);
         ResourceInfo.require("who revoked", who);
@@ -32,7 +31,6 @@ public record RevocationResource(String name, String signed, String who, String 
         }
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static RevocationResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.REVOCATION);
         return new RevocationResource(
@@ -42,12 +40,11 @@ public record RevocationResource(String name, String signed, String who, String 
                 info.optional("reason").orElse(""));
     }
 
-    /** What it says. The signature is checked before it is written, and not here. */
+    /** Parses the signed line without verifying it. The signature was checked before the resource was stored. */
     public Optional<RevocationLine> line() {
         return RevocationLine.parse(signed);
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         return ResourceInfo.resource(
                 id,

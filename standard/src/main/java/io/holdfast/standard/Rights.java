@@ -17,36 +17,35 @@ import java.util.stream.Collectors;
  * @param roles sorted, each once; at most {@value #MOST_ROLES}
  */
 public record Rights(List<Held> roles) {
-    /** They have to fit into a certificate, as has their text. */
+    /** The maximum number of roles, limited so that they fit into a certificate. */
     public static final int MOST_ROLES = 16;
 
     private static final int MOST_BYTES = 600;
     private static final String NO_ROLE = "none";
 
-    /** Everything: what an operator's certificate means that names no rights. */
+    /** All permissions. Also applies to an operator certificate that lists no rights. */
     public static final Rights ADMINISTRATOR = of(Role.ADMINISTRATOR);
 
-    /** Nothing at all. */
     public static final Rights NONE = new Rights(List.of());
 
     /** A user's role. Each but a data owner may {@link Permission#VIEW}. */
     public enum Role {
-        /** Looks, and changes nothing. */
+        /** Has read-only access. */
         VIEWER,
-        /** Gets files back. */
+        /** Browses and restores files. */
         RESTORE_OPERATOR,
-        /** Sees to it that everything is backed up. */
+        /** Runs backups and maintenance, and manages clients, policies and schedules. */
         BACKUP_OPERATOR,
-        /** Takes over, restores, and finds the way home. */
+        /** Runs failovers and failbacks, as well as backups, restores and maintenance. */
         DR_OPERATOR,
-        /** Watches the others, and can stop them; reads no file. */
+        /** Audits, approves, revokes access and places holds, but cannot read files. */
         SECURITY_OFFICER,
         /** May do everything. */
         ADMINISTRATOR,
-        /** Uses the portal. The cluster state says for which clients, so this role has no scope, and no other beside it. */
+        /** Uses the portal, for the clients assigned in the cluster state. Cannot be scoped or combined with other roles. */
         DATA_OWNER;
 
-        /** What it allows where it has no scope. */
+        /** Returns the permissions that the role grants when it is unscoped. */
         public Set<Permission> permissions() {
             return switch (this) {
                 case VIEWER -> EnumSet.of(Permission.VIEW);
@@ -77,17 +76,16 @@ public record Rights(List<Held> roles) {
             };
         }
 
-        /** As it is typed: {@code dr-operator}. */
+        /** Returns the name used in commands, such as {@code dr-operator}. */
         public String word() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** As it appears in a sentence: {@code DR operator}. */
+        /** Returns the display name, such as {@code DR operator}. */
         public String title() {
             return word().replace("dr-", "DR-").replace('-', ' ');
         }
 
-        /** Reads {@link #word()}. */
         public static Role ofWord(String word) {
             List<String> words = Arrays.stream(values()).map(Role::word).toList();
             if (!words.contains(word)) {
@@ -99,11 +97,11 @@ public record Rights(List<Held> roles) {
 
     /** Which clients a role is for. */
     public enum Scope {
-        /** All, and the cluster itself. */
+        /** All clients, and the cluster itself. */
         EVERYTHING,
-        /** Those of one region or department: {@link Resource#domain}. */
+        /** The clients of one region or department: {@link Resource#domain}. */
         DOMAIN,
-        /** Those of one group. */
+        /** The clients of one group. */
         GROUP;
 
         private String word() {
@@ -117,7 +115,6 @@ public record Rights(List<Held> roles) {
      * @param name of the domain or group; empty for everything
      */
     public record Held(Role role, Scope scope, String name) {
-        /** Checks the name. */
         public Held {
             if ((scope == Scope.EVERYTHING) != name.isEmpty()
                     || !name.equals(name.strip())
@@ -162,7 +159,7 @@ public record Rights(List<Held> roles) {
             return scope == Scope.EVERYTHING || (scope == other.scope && name.equals(other.name));
         }
 
-        /** As it appears in a sentence: {@code restore operator of group web}. */
+        /** Returns the display name, such as {@code restore operator of group web}. */
         public String title() {
             return role.title() + (name.isEmpty() ? "" : " of " + scope.word() + " " + name);
         }
@@ -179,7 +176,6 @@ public record Rights(List<Held> roles) {
         }
     }
 
-    /** Sorts the roles, and checks how many they are. */
     public Rights {
         roles =
                 roles.stream()
@@ -208,7 +204,7 @@ public record Rights(List<Held> roles) {
                 "at most " + MOST_ROLES + " roles, of " + MOST_BYTES + " bytes together");
     }
 
-    /** One role, for everything. */
+    /** Returns rights that consist of one unscoped role. */
     public static Rights of(Role role) {
         return new Rights(List.of(new Held(role, Scope.EVERYTHING, "")));
     }
@@ -223,22 +219,21 @@ public record Rights(List<Held> roles) {
                 : new Rights(Arrays.stream(text.split(",", -1)).map(Held::parse).toList());
     }
 
-    /** Whether this is allowed for everything. */
+    /** Whether the permission is granted cluster-wide. */
     public boolean may(Permission permission) {
         return roles.stream().anyMatch(h -> h.scope() == Scope.EVERYTHING && h.gives(permission));
     }
 
-    /** Whether this is allowed for a client of that domain and group. */
+    /** Whether the permission is granted for clients of this domain and group. */
     public boolean may(Permission permission, String domain, String group) {
         return roles.stream().anyMatch(h -> h.reaches(domain, group) && h.gives(permission));
     }
 
-    /** Whether this is allowed for the client of that resource. */
     public boolean may(Permission permission, Resource client) {
         return may(permission, client.domain(), client.info().getOrDefault("group", ""));
     }
 
-    /** Whether this is allowed for everything, or for some clients. */
+    /** Whether the permission is granted in any scope. */
     public boolean maySomewhere(Permission permission) {
         return roles.stream().anyMatch(h -> h.gives(permission));
     }
@@ -248,17 +243,16 @@ public record Rights(List<Held> roles) {
         return !of(Role.RESTORE_OPERATOR).covers(this);
     }
 
-    /** Whether everything is allowed. */
     public boolean isAdministrator() {
         return may(Permission.ADMINISTER);
     }
 
-    /** Whether these are a data owner's. */
+    /** Whether the only role is {@link Role#DATA_OWNER}. */
     public boolean isOwner() {
         return roles.size() == 1 && roles.getFirst().role() == Role.DATA_OWNER;
     }
 
-    /** Whether these allow all that the others do, whichever clients there are. */
+    /** Whether these rights include all of {@code other}, regardless of which clients exist. */
     public boolean covers(Rights other) {
         return other.roles.stream().allMatch(this::covers);
     }
@@ -269,7 +263,7 @@ public record Rights(List<Held> roles) {
                 .allMatch(p -> roles.stream().anyMatch(h -> h.gives(p) && h.reachesAllOf(wanted)));
     }
 
-    /** As they stand in a sentence: {@code viewer, restore operator of group web}. */
+    /** Returns the roles for display, such as {@code viewer, restore operator of group web}. */
     public String title() {
         return roles.isEmpty()
                 ? "without a role"

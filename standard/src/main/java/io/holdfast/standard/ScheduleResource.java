@@ -18,7 +18,7 @@ import java.util.UUID;
  * @param level of backup: {@code full} or {@code incremental} (a first one is full in any case), or
  *     {@link #REHEARSAL}
  * @param window over which the starts of its clients are spread
- * @param atOnce how many backups may run where one of its clients is to begin
+ * @param atOnce the concurrency limits that apply when one of its clients is due
  */
 public record ScheduleResource(
         String name,
@@ -27,23 +27,20 @@ public record ScheduleResource(
         String level,
         Optional<BackupWindow> window,
         AtOnce atOnce) {
-    /** The level of a schedule that starts rehearsals, of no group's. */
+    /** The level of a schedule that starts rehearsals instead of a group's backups. */
     public static final String REHEARSAL = "rehearsal";
 
-    /** The keys of its info. */
     static final List<String> FIELDS =
             List.of("cron", "zone", "level", "window", "perGroup", "perStorage", "perNetwork");
 
-    /** The most backups at a time in one group, into one storage, and out of one network; {@link #ANY} for no limit. */
+    /** Limits on concurrent backups per group, storage and network; {@link #ANY} means no limit. */
     public record AtOnce(int perGroup, int perStorage, int perNetwork) {
         /** No limit. */
         public static final int ANY = Integer.MAX_VALUE;
 
-        /** None of the three. */
         public static final AtOnce UNLIMITED = new AtOnce(ANY, ANY, ANY);
     }
 
-    /** Checks every field. */
     public ScheduleResource {
         ResourceInfo.require("schedule name", name);
         if (level(level).equals(REHEARSAL)
@@ -66,7 +63,6 @@ public record ScheduleResource(
         }
     }
 
-    /** One without a window and limits. */
     public ScheduleResource(String name, CronSchedule cron, ZoneId zone, String level) {
         this(name, cron, zone, level, Optional.empty(), AtOnce.UNLIMITED);
     }
@@ -76,12 +72,12 @@ public record ScheduleResource(
         return level.equals(REHEARSAL);
     }
 
-    /** Whether it has a window or a limit. */
+    /** Whether a backup window or a concurrency limit can delay jobs. */
     public boolean holdsBack() {
         return window.isPresent() || !atOnce.equals(AtOnce.UNLIMITED);
     }
 
-    /** Whether its window is shorter than another one's, or one of its limits lower: fewer clients may get their turn. */
+    /** Whether this schedule has a shorter window or any lower concurrency limit than {@code other}. */
     public boolean isTighterThan(ScheduleResource other) {
         return window.filter(own ->
                         other.window.map(w -> own.length().compareTo(w.length()) < 0).orElse(true))
@@ -91,7 +87,6 @@ public record ScheduleResource(
                 || atOnce.perNetwork() < other.atOnce.perNetwork();
     }
 
-    /** Reads a resource. @throws FormatException naming the resource and the key */
     public static ScheduleResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.SCHEDULE);
         Optional<BackupWindow> window =
@@ -133,7 +128,6 @@ public record ScheduleResource(
         return text;
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new TreeMap<>();
         info.put("cron", cron.text());

@@ -2,7 +2,7 @@ package io.holdfast.standard;
 
 /** A location of a cluster's nodes. The code is part of every {@link Epoch}. */
 public enum Site {
-    /** The site that takes the backups on an ordinary day. */
+    /** The primary site, which runs the backups in normal operation. */
     LOCAL(1, "local"),
     /** The disaster-recovery site. */
     DR(2, "dr"),
@@ -36,7 +36,6 @@ public enum Site {
         };
     }
 
-    /** The site of a code. @throws FormatException when no site has it */
     public static Site ofCode(int code) {
         for (Site site : values()) {
             if (site.code == code) {
@@ -47,7 +46,6 @@ public enum Site {
                 "site code", Integer.toString(code), 0, "1 (local), 2 (dr) or 3 (witness)");
     }
 
-    /** The site of a word. @throws FormatException when no site has it */
     public static Site ofWord(String word) {
         for (Site site : values()) {
             if (site.word.equals(word)) {

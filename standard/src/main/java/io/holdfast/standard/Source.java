@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * @param params those of the identifier after the method's name
  */
 public record Source(String method, String what, List<Param> params) {
-    /** The method of an identifier that names none. */
+    /** The default method, used when an identifier names none. */
     public static final String FILES = "files";
 
     /** The method that reads files from a snapshot. */
@@ -40,10 +40,10 @@ public record Source(String method, String what, List<Param> params) {
     public static final List<String> BUILT_IN =
             Stream.of(SourceKind.values()).map(SourceKind::method).toList();
 
-    /** What a target says beside {@code trusted} to vouch for a dump whose client was revoked since. */
+    /** A restore target parameter that, together with {@code trusted}, accepts a dump from a client revoked since. */
     public static final String THOUGH_REVOKED = "though-revoked";
 
-    /** The param of an input for each of several sources. */
+    /** The key of the parameter that lists each source of a multi-source input. */
     public static final String PARAM = "source";
 
     private static final String NAME = "[a-z][a-z0-9_.-]{0,63}";
@@ -53,11 +53,11 @@ public record Source(String method, String what, List<Param> params) {
     private static final Pattern FOLDERS = Pattern.compile("/" + NAME + ":(/|$)");
     private static final String SETTINGS = "SETTINGS";
 
-    /** What stands alone in an identifier of files, and is no method's name. */
+    /** Positional parameters of the files method, which must not be mistaken for a method name. */
     private static final Set<String> OF_FILES =
             Set.of("one-file-system", "overwrite", "dry-run", "numeric-owners", "unprivileged");
 
-    /** What a node adds to the output of a restore, whatever its method. */
+    /** The parameters that a node adds to the output of any restore. A trailing colon marks a key. */
     private static final Set<String> HOW =
             Set.of(
                     "from:",
@@ -69,7 +69,6 @@ public record Source(String method, String what, List<Param> params) {
                     "dry-run",
                     "numeric-owners");
 
-    /** Checks the method's name, and copies the list. */
     public Source {
         params = List.copyOf(params);
         if (!METHOD.matcher(method).matches()) {
@@ -97,7 +96,7 @@ public record Source(String method, String what, List<Param> params) {
         };
     }
 
-    /** Whether a source is meant as a named one, and not as a path. */
+    /** Whether the text has the form {@code METHOD://NAME} rather than being a path. */
     public static boolean isNamed(String text) {
         return !text.startsWith("/") && text.contains("://");
     }
@@ -119,10 +118,10 @@ public record Source(String method, String what, List<Param> params) {
     }
 
     /**
-     * What an identifier reads or writes; empty for the client's own files, and for several sources. Spaces in the first
-     * param part it, as in {@code READ:rman params}.
+     * Returns the named source that an identifier reads or writes; empty for the client's own files or several sources. The
+     * first parameter is split at spaces, as in {@code READ:rman params}.
      *
-     * @throws FormatException when the first param is no method's name
+     * @throws FormatException if the first parameter is not a valid method name
      */
     public static Optional<Source> of(Identifier identifier) {
         List<Param> params = new ArrayList<>(identifier.params());
@@ -148,7 +147,7 @@ public record Source(String method, String what, List<Param> params) {
                 : Optional.of(new Source(method, identifier.location(), params));
     }
 
-    /** The named sources of a backup's input: the one that it is, or those among its several. */
+    /** Returns all named sources of a backup's input, omitting plain paths. */
     public static List<Source> allOf(Identifier input) {
         return of(input)
                 .map(List::of)
@@ -159,7 +158,7 @@ public record Source(String method, String what, List<Param> params) {
                                 .toList());
     }
 
-    /** The several sources of a backup's input, paths and named ones; none where it has one. */
+    /** Returns the paths and named sources of a multi-source input; empty for a single source. */
     public static List<String> several(Identifier input) {
         return of(input).isPresent()
                 ? List.of()
@@ -170,7 +169,7 @@ public record Source(String method, String what, List<Param> params) {
                         .toList();
     }
 
-    /** The methods that an agent needs for a backup's input, as the agent calls them. */
+    /** Returns the names of the agent methods that a backup's input requires. */
     public static List<String> methodsOf(Identifier input) {
         List<String> methods = new ArrayList<>();
         List<String> several = several(input);
@@ -182,14 +181,14 @@ public record Source(String method, String what, List<Param> params) {
         return methods.stream().distinct().toList();
     }
 
-    /** What an identifier reads or writes, as people write it: a named source, or a path. */
+    /** Returns the named source or path of an identifier, for display. */
     public static String place(Identifier identifier) {
         return of(identifier.method().equals("WRITE") ? where(identifier) : identifier)
                 .map(Source::toString)
                 .orElse(identifier.location());
     }
 
-    /** The output of a restore without the params that say how it is done. */
+    /** Returns a restore's output identifier without restore options, leaving only the destination. */
     public static Identifier where(Identifier output) {
         return new Identifier(
                 output.endpoint(),
@@ -209,7 +208,7 @@ public record Source(String method, String what, List<Param> params) {
         return method.equals("settings") ? SETTINGS : method;
     }
 
-    /** Whether it is a tree of files on another system's disk. Such a source has a piece to itself. */
+    /** Whether the source is a file tree on another system's disk. It must be the only source of its backup. */
     public boolean isTree() {
         return method.equals(FILES) || method.equals(SNAP);
     }
@@ -224,9 +223,9 @@ public record Source(String method, String what, List<Param> params) {
     }
 
     /**
-     * The input that reads a source.
+     * Returns the input identifier that reads a source.
      *
-     * @param ofFiles how a path is read; a named source says that itself
+     * @param fileParams the parameters for a path; ignored for a named source
      */
     public static Identifier input(Endpoint agent, String source, List<Param> ofFiles) {
         return isNamed(source)
@@ -234,7 +233,7 @@ public record Source(String method, String what, List<Param> params) {
                 : new Identifier(agent, "READ", ofFiles, source);
     }
 
-    /** Where a source stands in the tree of a piece: a path as it is, a named one in a folder of its method. */
+    /** Returns a source's path within a backup. Paths are unchanged; named sources become {@code /METHOD:/NAME}. */
     public static String path(String source) {
         if (!isNamed(source)) {
             return source;
@@ -247,12 +246,12 @@ public record Source(String method, String what, List<Param> params) {
                 + (name.matches("\\.{0,2}") ? "%" + name : name);
     }
 
-    /** Whether a path is where pieces keep named sources, and so is none of a client's file system. */
+    /** Whether a path in a backup is under a {@code /METHOD:} folder rather than from the client's file system. */
     public static boolean isInFolder(String path) {
         return FOLDERS.matcher(path).lookingAt();
     }
 
-    /** The named source whose folder has this path; empty for any other path. */
+    /** The inverse of {@link #path}: returns the named source stored at this path, if any. */
     public static Optional<String> at(String path) {
         Matcher folder = FOLDER.matcher(path);
         return folder.matches()

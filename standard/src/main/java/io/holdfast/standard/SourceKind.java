@@ -32,7 +32,7 @@ public enum SourceKind {
         this.content = content;
     }
 
-    /** The kind of a method; empty for a package's. */
+    /** Returns the kind of a built-in method; empty for a method installed from a package. */
     public static Optional<SourceKind> of(String method) {
         return Stream.of(values()).filter(kind -> kind.method().equals(method)).findFirst();
     }
@@ -47,12 +47,12 @@ public enum SourceKind {
         return content == Content.DATABASE;
     }
 
-    /** Whether a restore test checks more of a dump than its bytes. */
+    /** Whether a restore test also checks that the dump is usable, beyond verifying its bytes. */
     public boolean hasLoadCheck() {
         return content != Content.OTHER;
     }
 
-    /** The methods that restore what a method has dumped, the usual one first. */
+    /** Returns the methods that can restore this method's dumps, the default first. */
     public static List<String> targetsOf(String method) {
         return of(method)
                 .map(kind -> kind.targets().map(SourceKind::method).toList())

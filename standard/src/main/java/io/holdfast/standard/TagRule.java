@@ -5,13 +5,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Says which devices get the settings of one reference backup in a group restore. A tag is what a device says
- * of its kind: {@code Acme Corp. climate control model: xyz User info: South}. The server and the device choose by
- * the same rules.
+ * Says which devices get the settings of one reference backup in a group restore. A tag is a device's own description
+ * of its model: {@code Acme Corp. climate control model: xyz User info: South}. The server and the device choose by the
+ * same rules.
  *
- * @param tag that a device must have, character by character
- * @param pattern whether a star in it stands for any characters, also for none
- * @param reference place of the backup in the list of references, from 0
+ * @param tag the exact tag that a device must have
+ * @param pattern whether {@code *} in the tag matches zero or more characters
+ * @param reference index of the backup in the list of references, from 0
  */
 public record TagRule(String tag, boolean pattern, int reference) {
     /** The free field of a catalog row, and the info field of a client, that holds a tag. */
@@ -26,7 +26,6 @@ public record TagRule(String tag, boolean pattern, int reference) {
     private static final Pattern TAG =
             Pattern.compile("(?! )[^\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]{1,200}(?<! )");
 
-    /** Checks the tag and the place. */
     public TagRule {
         requireTag(tag);
         if (reference < 0 || reference >= MOST_REFERENCES) {
@@ -35,7 +34,6 @@ public record TagRule(String tag, boolean pattern, int reference) {
         }
     }
 
-    /** Passes a tag. @throws FormatException for what is none */
     public static String requireTag(String tag) {
         if (!TAG.matcher(tag).matches()) {
             throw new FormatException(
@@ -49,7 +47,7 @@ public record TagRule(String tag, boolean pattern, int reference) {
         return rules.stream().filter(rule -> rule.fits(device)).findFirst();
     }
 
-    /** Whether a device with this tag is meant. Never goes back in the tag, so no tag makes it slow. */
+    /** Whether the rule matches a device's tag. Does not backtrack, so a crafted tag cannot make it slow. */
     public boolean fits(String device) {
         if (!pattern || !tag.contains("*")) {
             return tag.equals(device);

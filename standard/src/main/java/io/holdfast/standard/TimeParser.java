@@ -35,7 +35,7 @@ public final class TimeParser {
                             + "(?<time>\\d{1,2}(?::\\d\\d(?<seconds>:\\d\\d(?:[.,](?<fraction>\\d{0,9}))?)?(?: ?[ap]m\\b)?| ?[ap]m\\b))"
                             + "(?: ?(?<zone>[-+−a-z].*?))?(?<year> \\d{4})?");
 
-    /** None of them confuses day and month, as 01/02/2026 would. */
+    /** Only unambiguous formats: in 01/02/2026, day and month could be confused. */
     private static final List<String> DATE_PATTERNS =
             List.of(
                     "uuuu-M-d",
@@ -62,17 +62,15 @@ public final class TimeParser {
             this(start, length, false);
         }
 
-        /** Its first moment. */
         public Instant first() {
             return start.toInstant();
         }
 
-        /** Its last microsecond. */
+        /** Returns the last microsecond of the span, inclusive. */
         public Instant last() {
             return first().plus(length).minus(MICROSECOND);
         }
 
-        /** Whether the moment is inside it. */
         public boolean contains(Instant moment) {
             return !moment.isBefore(first()) && !moment.isAfter(last());
         }

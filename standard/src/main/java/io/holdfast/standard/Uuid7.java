@@ -5,7 +5,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * UUIDs of version 7 (RFC 9562): 48 bits of milliseconds, then random bits, so that ids made later
- * sort later. Pure: the time and the chance are the caller's.
+ * sort later. The caller supplies the time and the randomness.
  */
 public final class Uuid7 {
     private Uuid7() {}

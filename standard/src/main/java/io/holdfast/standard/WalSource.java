@@ -15,35 +15,35 @@ public final class WalSource {
     /** The method that ships WAL. */
     public static final String METHOD = "pgwal";
 
-    /** The method that makes its base backups, and restores it. */
+    /** The method that makes base backups and restores WAL. */
     public static final String BASE_METHOD = "pgbase";
 
-    /** The level of its jobs, and the end of its pieces' type. */
+    /** The level of WAL shipping jobs, and the suffix of their backups' type. */
     public static final String LEVEL = "log";
 
     /** The optional field of a piece that holds its {@link Coverage}. */
     public static final String COVERS = "covers";
 
-    /** Begins the name of the note that marks a base backup's end. Shipped WAL that passes through that end has the same note. */
+    /** The name prefix of the note that marks a base backup's end. Shipped WAL that covers that point has the same note. */
     public static final String BACKUP_END = "backup-end-";
 
-    /** Orders the pieces of one job, which share their backup time: each has all WAL of those before it. */
+    /** Orders the checkpoints of one job, which share a backup time. Each contains all WAL of the earlier ones. */
     public static final Comparator<CatalogRecord> BY_EXTENT =
             Comparator.comparingLong(CatalogRecord::sizeBytes)
                     .thenComparing(piece -> coveredUntil(piece.optional()));
 
     private WalSource() {}
 
-    /** The last moment that a piece with these optional fields restores; 1970 for any other piece. */
+    /** Returns the latest time to which a backup with these optional fields can restore; 1970 if it has no WAL. */
     public static Instant coveredUntil(Map<String, String> fields) {
         return Coverage.parse(fields.getOrDefault(COVERS, ""))
                 .map(Coverage::until)
                 .orElse(Instant.EPOCH);
     }
 
-    /** The moments that a piece can restore, in whole seconds by the database's clock. */
+    /** The time range to which a WAL backup can restore, in whole seconds by the database's clock. */
     public record Coverage(Instant from, Instant until) {
-        /** Reads {@link #text}; empty for anything else, since an agent has written it. */
+        /** Parses the output of {@link #text}. Returns empty if it is malformed, since it comes from an untrusted agent. */
         public static Optional<Coverage> parse(String text) {
             if (!text.matches("\\d{1,11}-\\d{1,11}")) {
                 return Optional.empty();
@@ -60,7 +60,7 @@ public final class WalSource {
             return from.getEpochSecond() + "-" + until.getEpochSecond();
         }
 
-        /** Both ends count. */
+        /** Whether the moment is within the range, both ends inclusive. */
         public boolean has(Instant moment) {
             return !moment.isBefore(from) && !moment.isAfter(until);
         }
@@ -71,33 +71,33 @@ public final class WalSource {
         return source.startsWith(BASE_METHOD + "://");
     }
 
-    /** Whether a source is the WAL of one. */
+    /** Whether a source is the WAL of a PostgreSQL server. */
     public static boolean isWal(String source) {
         return source.startsWith(METHOD + "://");
     }
 
-    /** The WAL of a server. */
+    /** Converts {@code pgbase://NAME} to {@code pgwal://NAME}. */
     public static String of(String base) {
         return METHOD + base.substring(BASE_METHOD.length());
     }
 
-    /** The reverse of {@link #of}. */
+    /** Converts {@code pgwal://NAME} to {@code pgbase://NAME}. */
     public static String baseOf(String wal) {
         return BASE_METHOD + wal.substring(METHOD.length());
     }
 
-    /** Whether a piece has shipped WAL. */
+    /** Whether the backup consists of shipped WAL. */
     public static boolean isOf(CatalogRecord piece) {
         return isType(piece.type());
     }
 
-    /** The same by a piece's type. */
+    /** Whether this is the catalog type of WAL backups. */
     public static boolean isType(String type) {
         return type.equals(METHOD + "/" + LEVEL);
     }
 
     /**
-     * The id of a checkpoint. Each has its own, because two sites that are apart may catalogue different ones of one job. An agent
+     * The id of a checkpoint. Each has its own, because two disconnected sites may catalogue different ones of one job. An agent
      * cannot choose it, and so cannot take another backup's.
      *
      * @param piece the id that the job's last piece is to have
