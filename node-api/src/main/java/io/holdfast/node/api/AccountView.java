@@ -34,9 +34,8 @@ public record AccountView(
     public enum Way {
         /** A single-use link for choosing a password. */
         LINK("link, not used yet"),
-        /** A password. */
         PASSWORD("password"),
-        /** A password, and a code of the second factor. */
+        /** A password and a one-time code. */
         PASSWORD_AND_CODE("password and second factor"),
         /** Single sign-on; any node can decrypt the account once the provider confirms the user. */
         SIGN_ON("single sign-on, key with the nodes"),
@@ -56,12 +55,10 @@ public record AccountView(
             return words;
         }
 
-        /** Whether this method involves a password. */
         public boolean hasPassword() {
             return this == PASSWORD || this == PASSWORD_AND_CODE;
         }
 
-        /** Whether this method depends on the single sign-on provider. */
         public boolean needsProvider() {
             return this == SIGN_ON || this == SIGN_ON_WITH_KEY;
         }

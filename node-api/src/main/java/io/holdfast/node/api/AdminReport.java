@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param from the beginning of the period
  * @param until its end, when the report was made
- * @param total of all its clients
+ * @param total the outcomes of all clients together
  * @param clients the worst first; a retired one only if it had a backup due
  * @param days of all clients together, oldest first; empty for 24 hours, or for a group or an owner
- * @param problems that are open now
+ * @param problems the problems that are open now
  * @param cluster absent where the report is about some clients only
  */
 public record AdminReport(
@@ -25,7 +25,6 @@ public record AdminReport(
         List<HistoryView.Day> days,
         List<StatusView.Need> problems,
         @Nullable Cluster cluster) {
-    /** Copies the lists. */
     public AdminReport {
         clients = List.copyOf(clients);
         days = List.copyOf(days);
@@ -33,7 +32,7 @@ public record AdminReport(
     }
 
     /**
-     * One client.
+     * One client's row in the report.
      *
      * @param outcomes in the period
      * @param newest when its newest good backup began; absent when it has none
@@ -58,21 +57,21 @@ public record AdminReport(
             @Nullable Moment tested,
             @Nullable Long sizeBytes,
             @Nullable Long backupBytes) {
-        /** Whether it has an RPO, and does not meet it. */
+        /** Whether the client has an RPO target that is currently not met. */
         public boolean missesRpo() {
             return Objects.equals(rpoMet, false);
         }
     }
 
     /**
-     * What concerns no single client.
+     * The cluster-wide part of the report.
      *
-     * @param site the active one
-     * @param backupBytes of the sources in all backups; absent when unknown
-     * @param diskBytes what these take in that site's stores; absent when one does not answer
-     * @param dedupRatio the one by the other; absent when unknown, or while nothing is stored
-     * @param stores their size and growth, of both sites
-     * @param rehearsals the newest first, also from before the period
+     * @param site the active site
+     * @param backupBytes the total source size of all backups; absent when unknown
+     * @param diskBytes the space used in that site's stores; absent if a store is unreachable
+     * @param dedupRatio {@code backupBytes} divided by {@code diskBytes}; absent when unknown, or while nothing is stored
+     * @param stores the size and growth of the stores at both sites
+     * @param rehearsals newest first, including those before the period
      */
     public record Cluster(
             String site,
@@ -81,14 +80,13 @@ public record AdminReport(
             @Nullable Double dedupRatio,
             List<StoreForecast> stores,
             List<OutlookView.Rehearsal> rehearsals) {
-        /** Copies the lists. */
         public Cluster {
             stores = List.copyOf(stores);
             rehearsals = List.copyOf(rehearsals);
         }
     }
 
-    /** How many of its clients are so. */
+    /** Counts the clients that match the filter. */
     public long count(Predicate<Client> which) {
         return clients.stream().filter(which).count();
     }

@@ -14,7 +14,6 @@ public final class AdminReportCsv {
 
     private AdminReportCsv() {}
 
-    /** The table, with its header. */
     public static String of(AdminReport report) {
         return report.clients().stream()
                 .map(client -> row(report, client))

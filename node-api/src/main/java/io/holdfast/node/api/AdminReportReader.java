@@ -30,11 +30,11 @@ public final class AdminReportReader {
                     .thenComparing(AdminReport.Client::name);
 
     /**
-     * What a report is about.
+     * The period and clients that a report covers.
      *
-     * @param days of UTC, today among them; but 1 stands for the last 24 hours
-     * @param group absent for all
-     * @param owner absent for all
+     * @param days UTC days including today; 1 means the last 24 hours
+     * @param group absent for all groups
+     * @param owner absent for all owners
      */
     public record Scope(int days, @Nullable String group, @Nullable String owner) {
         private boolean hasAllClients() {
@@ -52,9 +52,9 @@ public final class AdminReportReader {
     private AdminReportReader() {}
 
     /**
-     * Asks the node.
+     * Queries the node and builds the report.
      *
-     * @throws ApiException UNAVAILABLE when no catalog answers: zeros would read as a period without failures
+     * @throws ApiException UNAVAILABLE if no catalog answers, since zeros would read as a period without failures
      */
     public static AdminReport read(NodeApi api, Scope scope, Instant now) {
         HistoryView history = api.history(new HistoryApi.Period(null, scope.days()));
@@ -101,7 +101,7 @@ public final class AdminReportReader {
                 .filter(need -> MARKS.containsKey(need.kind()))
                 .forEach(need -> marks.put(need.subject(), MARKS.get(need.kind())));
         return history.clients().stream()
-                .filter(c -> systems.containsKey(c.id())) // else removed between the calls
+                .filter(c -> systems.containsKey(c.id())) // skips clients removed meanwhile
                 .filter(c -> !c.retired() || outcomes(c, scope).due() > 0)
                 .map(c ->
                         client(
@@ -115,7 +115,7 @@ public final class AdminReportReader {
                 .toList();
     }
 
-    /** A node tracks no RPO for a suspended client, and gives a new one time. Both count here, by their newest backup. */
+    /** Nodes track no RPO for suspended clients and give new ones a grace period. The report rates both by their newest backup. */
     private static Map<UUID, Rpo> targets(NodeApi api, HistoryView history, Instant now) {
         Map<String, Duration> policies = new HashMap<>();
         for (ResourceView view : api.resources(Resource.Type.POLICY.word())) {

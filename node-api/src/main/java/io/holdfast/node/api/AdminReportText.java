@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** An {@link AdminReport} in words, for the command, the page and the mail. It quotes nothing that a client has said. Pure. */
+/** Formats an {@link AdminReport} for the command line, the console and mail. Includes no text supplied by a client. */
 public final class AdminReportText {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("d MMM uuuu, HH:mm", Locale.ENGLISH)
@@ -18,7 +18,7 @@ public final class AdminReportText {
 
     private AdminReportText() {}
 
-    /** The result in a sentence, without its full stop. */
+    /** Summarizes the report in one sentence, without a full stop. */
     public static String headline(AdminReport report) {
         Outcomes total = report.total();
         long marked = report.count(c -> c.mark() != null);
@@ -38,7 +38,6 @@ public final class AdminReportText {
                         + " a suspect or bad backup";
     }
 
-    /** Its period. */
     public static String period(AdminReport report) {
         return time(report.from()) + " to " + time(report.until()) + " UTC";
     }
@@ -91,7 +90,7 @@ public final class AdminReportText {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
-    /** What the owners' restore tests say. */
+    /** Summarizes the data owners' restore tests. */
     public static String ownersTests(AdminReport report) {
         long tested =
                 report.count(
@@ -124,14 +123,14 @@ public final class AdminReportText {
         return time(started) + " UTC, " + verdict + " at DR: " + coverage.text();
     }
 
-    /** {@code 12.5 to 1}; a dash when it is unknown. */
+    /** Formats the deduplication ratio, as in {@code 12.5 to 1}; a dash if it is unknown. */
     public static String ratio(AdminReport.Cluster cluster) {
         return cluster.dedupRatio() == null
                 ? "-"
                 : String.format(Locale.ROOT, "%.1f to 1", cluster.dedupRatio());
     }
 
-    /** What the ratio is made of. */
+    /** Describes the size of all backups compared with the disk space that they use. */
     public static String savings(AdminReport.Cluster cluster) {
         Long backups = cluster.backupBytes();
         Long disk = cluster.diskBytes();
@@ -141,7 +140,7 @@ public final class AdminReportText {
                         .formatted(Sizes.of(backups), Sizes.of(disk), cluster.site());
     }
 
-    /** The whole report, naming at most so many of the clients that have findings. */
+    /** Formats the whole report, listing at most {@code maxClients} clients with problems. */
     public static List<String> lines(AdminReport report, int mostClients) {
         Outcomes total = report.total();
         List<String> lines = new ArrayList<>();

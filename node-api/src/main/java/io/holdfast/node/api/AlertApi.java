@@ -21,7 +21,7 @@ public interface AlertApi {
      *
      * @param alert its name
      * @param node its id
-     * @param problem why it is not known to have arrived; absent when the server or program has taken it
+     * @param problem why delivery was not confirmed; absent if the server or program accepted the alert
      */
     record AlertTried(String alert, String node, @Nullable String problem) {}
 }

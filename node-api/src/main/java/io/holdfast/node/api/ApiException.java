@@ -17,17 +17,16 @@ public final class ApiException extends RuntimeException {
     private final @Nullable String epoch;
     private final @Nullable String mode;
 
-    /** Without epoch and mode. */
     public ApiException(Kind kind, String message, String next) {
         this(kind, message, next, null, null, null);
     }
 
     /**
-     * With everything that is known.
+     * Creates an error that includes the answering node's state.
      *
      * @param epoch of the answering node, as in {@code 3.dr}
      * @param mode role of the answering node's site: {@code ACTIVE}, {@code STANDBY}, {@code FENCED}
-     * @param cause what led to it
+     * @param cause the underlying exception, if any
      */
     public ApiException(
             Kind kind,
@@ -71,7 +70,6 @@ public final class ApiException extends RuntimeException {
         return WAITING.equals(word);
     }
 
-    /** The HTTP status that carries it. */
     public int httpStatus() {
         return isForbidden() ? 403 : kind.httpStatus();
     }
@@ -98,7 +96,6 @@ public final class ApiException extends RuntimeException {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** The HTTP status that carries this kind. */
         public int httpStatus() {
             return switch (this) {
                 case REFUSED, STALE_EPOCH -> 409;
@@ -111,7 +108,6 @@ public final class ApiException extends RuntimeException {
         }
     }
 
-    /** The kind of error, which tells whether the request may have taken effect. */
     public Kind kind() {
         return kind;
     }

@@ -14,10 +14,10 @@ public final class Apis {
     /**
      * One call of a method of {@link NodeApi}.
      *
-     * @param argument its only one; null where it has none
+     * @param argument the method's single argument, or null if it takes none
      */
     public record Call(Method method, @Nullable Object argument) {
-        /** The method's name; no two have the same. */
+        /** Returns the method's name, which is unique within {@link NodeApi}. */
         public String name() {
             return method.getName();
         }

@@ -59,7 +59,6 @@ public interface ApprovalApi {
      * @param requests pending requests, then recently closed ones; newest first
      */
     record Approvals(boolean on, List<String> people, List<Request> requests) {
-        /** Copies the lists. */
         public Approvals {
             people = List.copyOf(people);
             requests = List.copyOf(requests);
@@ -109,7 +108,6 @@ public interface ApprovalApi {
             List<String> signed,
             String outcome,
             @Nullable String hindrance) {
-        /** Copies the lists. */
         public Request {
             harm = List.copyOf(harm);
             details = List.copyOf(details);

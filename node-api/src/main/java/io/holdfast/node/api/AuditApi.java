@@ -22,13 +22,13 @@ public interface AuditApi {
     AuditSize enterDeeds(NotedDeeds deeds);
 
     /**
-     * A filter for audit log entries.
+     * A filter for audit log entries. Absent fields match all entries.
      *
-     * @param who exactly this person; absent: all
-     * @param text somewhere in who, action, subject, detail or address, in any case; absent: all
-     * @param result a word of {@link Deed.Result}; absent: all
-     * @param since done then or later, epoch microseconds; absent: ever
-     * @param before with a lower number than this; absent: from the newest on
+     * @param who the exact name of the user
+     * @param text a substring of who, action, subject, detail or address, ignoring case
+     * @param result the lower-case name of a {@link Deed.Result}
+     * @param since the earliest time, in epoch microseconds
+     * @param before only entries with a lower number
      * @param limit maximum number of entries, up to {@value #MOST}
      */
     record AuditFilter(
@@ -85,7 +85,7 @@ public interface AuditApi {
      * The audit events that a node submits.
      *
      * @param lines one serialized event each
-     * @param carried whether they are of a chain that a failover left behind, and so may be another node's
+     * @param carried whether they come from a chain abandoned by a failover, and so may be another node's
      */
     record NotedDeeds(List<String> lines, boolean carried) {}
 

@@ -55,7 +55,7 @@ public record AuditView(
                 carriedBy);
     }
 
-    /** The origin, for display: {@code 192.0.2.7 (said by 10.0.0.1)}. */
+    /** The origin, for display: {@code 192.0.2.7 (reported by 10.0.0.1)}. */
     public String where() {
         return said.isEmpty() ? from : said.replace(" ", " via ") + " (reported by " + from + ")";
     }

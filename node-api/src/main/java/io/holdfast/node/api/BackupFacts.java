@@ -37,7 +37,6 @@ public record BackupFacts(
     /** The state of a backup that was found in a bare store. */
     public static final String IN_STORE = "IN_STORE";
 
-    /** Reads a view. */
     public static BackupFacts of(PieceView backup) {
         return new BackupFacts(
                 backup.dataPiece(),
@@ -47,7 +46,7 @@ public record BackupFacts(
                 backup.optional());
     }
 
-    /** Reads a row alone. Its expiry, its mark and whether it is confirmed by now are only in the cluster state. */
+    /** Uses only the catalog row, so expiry, marks and later confirmation, which are in the cluster state, are not reflected. */
     public static BackupFacts of(CatalogRecord row) {
         return new BackupFacts(
                 row.dataPiece(), row.type(), row.backupTimeMicros(), "NORMAL", row.optional());
@@ -112,7 +111,7 @@ public record BackupFacts(
         return fields.getOrDefault(UNCONFIRMED, "").lines().toList();
     }
 
-    /** Whether a path was deleted if this backup does not have it. */
+    /** Whether this backup covers the path, so that its absence means that it was deleted. */
     public boolean showsDeletionOf(String path) {
         Predicate<String> covers = source -> ClientResource.isIn(path, Source.path(source));
         return sources().stream().anyMatch(covers) && unconfirmed().stream().noneMatch(covers);
@@ -146,7 +145,7 @@ public record BackupFacts(
                 .orElse("-");
     }
 
-    /** The labels that apply, worst first; never none. */
+    /** Returns the labels that apply, worst first. Never empty. */
     public List<BackupLabel> labels() {
         List<BackupLabel> labels = new ArrayList<>();
         if (!isClean()) {
@@ -168,7 +167,7 @@ public record BackupFacts(
         return labels().getFirst();
     }
 
-    /** The worst label for one path, to which other sources' lack of confirmation does not apply. */
+    /** Returns the worst label for one path, ignoring unconfirmed sources that do not overlap it. */
     public BackupLabel labelOf(String path) {
         if (unconfirmed().isEmpty() || BackupQuery.UNDATED.containing(path).isUnconfirmed(this)) {
             return label();

@@ -10,9 +10,9 @@ public enum BackupLabel {
     UNCONFIRMED(
             "unconfirmed",
             "the machine that made it was not in service, and may have had outdated data"),
-    /** It lacks sources or files. */
+    /** The backup is missing sources or files. */
     INCOMPLETE("incomplete", "it does not have all of its client's data"),
-    /** It is not known to have been compared with an earlier backup. */
+    /** The backup is not known to have been compared with an earlier one for signs of ransomware. */
     NOT_CHECKED(
             "not checked",
             "no comparison with an earlier backup shows that its files are not encrypted"),
@@ -35,7 +35,7 @@ public enum BackupLabel {
         return word;
     }
 
-    /** The word and its meaning, to follow "This backup is". */
+    /** Returns the label and its meaning, worded to follow "This backup is". */
     public String explained() {
         return word + ": " + meaning;
     }

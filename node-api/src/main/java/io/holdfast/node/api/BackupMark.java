@@ -6,11 +6,11 @@ import java.util.Optional;
 
 /** What is known of a backup's files. A mark also applies to the client's later backups, up to the next mark. */
 public enum BackupMark {
-    /** They may be encrypted by ransomware, and nobody has judged yet. */
+    /** The files may be encrypted by ransomware, and no operator has reviewed them yet. */
     SUSPECT,
-    /** An operator has found them damaged. */
+    /** An operator has confirmed that the files are damaged. */
     BAD,
-    /** An operator has found them sound. */
+    /** An operator has confirmed that the files are intact. */
     GOOD;
 
     /** The key of {@link PieceView#optional} that has the {@link #word}. */

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 public final class BackupPages {
     private BackupPages() {}
 
-    /** The backups from a first page on, newest first and each once. A further page is fetched when the stream reaches it. */
+    /** Streams backups newest first, without duplicates, fetching further pages lazily. */
     public static Stream<PieceView> from(
             PieceFilter first, Function<PieceFilter, List<PieceView>> fetch) {
         Set<UUID> seen = new HashSet<>();
@@ -25,7 +25,7 @@ public final class BackupPages {
     }
 
     private record Page(PieceFilter filter, List<PieceView> backups) {
-        /** The next page begins at this one's last time, which more backups may share. */
+        /** Fetches the next page. It starts at this page's oldest time, inclusive, because backups can share a time. */
         Page next(Function<PieceFilter, List<PieceView>> fetch) {
             if (backups.size() < filter.limit()) {
                 return new Page(filter, List.of());

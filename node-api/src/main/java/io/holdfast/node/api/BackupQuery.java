@@ -24,19 +24,19 @@ import java.util.stream.Stream;
 public final class BackupQuery {
     /** Why a backup is passed over, from the weakest reason to the strongest. */
     public enum Objection {
-        /** A clean backup is wanted, and this one was not compared. */
+        /** A clean backup was requested, and this one was not checked for ransomware. */
         NOT_CHECKED,
         /** It is dated in the future. */
         FUTURE,
-        /** It lacks what is wanted. */
+        /** The backup lacks the requested path or source. */
         INCOMPLETE,
-        /** It was ordered for only some sources. */
+        /** The backup covers only some of the client's sources. */
         PARTIAL,
-        /** A clean backup is wanted. */
+        /** A clean backup was requested, and this one is marked suspect or bad. */
         NOT_CLEAN,
         /** Its machine was not in service. */
         UNCONFIRMED,
-        /** Its expiry is announced. */
+        /** The backup has a pending expiry. */
         ENDING;
 
         private boolean excludes() {
@@ -51,7 +51,7 @@ public final class BackupQuery {
      */
     public record Choice<T>(Optional<T> backup, Map<Objection, T> skipped) {}
 
-    /** Asks for any backup, for a caller without a clock: none counts as dated in the future. */
+    /** An unrestricted query for callers without a clock: no backup counts as dated in the future. */
     public static final BackupQuery UNDATED = at(Long.MAX_VALUE / 2);
 
     private final long nowMicros;
@@ -69,7 +69,7 @@ public final class BackupQuery {
         this.whole = whole;
     }
 
-    /** Asks for any of a client's backups. */
+    /** Returns an unrestricted query. {@code now} is used to detect backups dated in the future. */
     public static BackupQuery at(Instant now) {
         return at(Moment.at(now).micros());
     }
@@ -79,7 +79,7 @@ public final class BackupQuery {
         return new BackupQuery(nowMicros, "", Long.MAX_VALUE, false, false);
     }
 
-    /** Asks for an absolute path or a named source; the empty text stands for everything. */
+    /** Restricts the query to an absolute path or a named source; an empty string means everything. */
     public BackupQuery containing(String pathOrSource) {
         return new BackupQuery(nowMicros, pathOrSource, untilMicros, clean, whole);
     }
@@ -106,7 +106,7 @@ public final class BackupQuery {
                 : pathOrSource;
     }
 
-    /** Whether a backup may have what is wanted, whatever its label. */
+    /** Whether the backup covers the requested path and time, regardless of its label. */
     public boolean matches(BackupFacts backup) {
         return !backup.isGone()
                 && backup.timeMicros() <= untilMicros
@@ -121,7 +121,7 @@ public final class BackupQuery {
         return matches(backup) && objection(backup).filter(Objection::excludes).isEmpty();
     }
 
-    /** Whether a backup is of only a folder below what is wanted, and may be chosen for that folder. */
+    /** Whether the backup covers only a subfolder of the requested path, and may be chosen for that subfolder. */
     public boolean allowsForPart(BackupFacts backup) {
         return !matches(backup)
                 && !backup.isLog()
@@ -130,12 +130,12 @@ public final class BackupQuery {
                 && containing(backup.dataPiece()).allows(backup);
     }
 
-    /** Whether a backup is unconfirmed in any part of what is wanted. */
+    /** Whether any of the backup's unconfirmed sources overlaps the requested path. */
     public boolean isUnconfirmed(BackupFacts backup) {
         return backup.unconfirmed().stream().anyMatch(this::overlaps);
     }
 
-    /** A backup of all files does not have a database. */
+    /** Whether the source overlaps the requested path. A file source, even {@code /}, never contains a named source. */
     private boolean overlaps(String source) {
         String path = pathOf(wanted);
         return ClientResource.isIn(Source.path(source), path)
@@ -165,12 +165,12 @@ public final class BackupQuery {
                 .max(Comparator.naturalOrder());
     }
 
-    /** Chooses among views, which come newest first. */
+    /** Returns the best match among backups sorted newest first. */
     public Optional<PieceView> newest(Stream<PieceView> backups) {
         return choose(backups, BackupFacts::of).backup();
     }
 
-    /** Chooses among backups, which come newest first. Reads no further than to the first one without an objection. */
+    /** Chooses among backups sorted newest first, stopping at the first one without an objection. */
     public <T> Choice<T> choose(Stream<T> backups, Function<T, BackupFacts> factsOf) {
         Map<Objection, T> skipped = new EnumMap<>(Objection.class);
         NavigableMap<Objection, Choice<T>> fallbacks = new TreeMap<>();

@@ -30,7 +30,7 @@ public interface BrowseApi {
         throw notServed();
     }
 
-    /** For implementations that were written before these calls. */
+    /** Returns the error of the default methods, which exist for implementations that predate these calls. */
     private static ApiException notServed() {
         return new ApiException(
                 ApiException.Kind.NOT_FOUND,
@@ -54,10 +54,9 @@ public interface BrowseApi {
      * @param totals for each kind that occurs
      */
     record ChangeList(List<PathChange> changes, boolean more, List<ChangeTotal> totals) {
-        /** The most changes on a page. */
+        /** The maximum number of changes per page. */
         public static final int MOST = 200;
 
-        /** Copies the lists. */
         public ChangeList {
             changes = List.copyOf(changes);
             totals = List.copyOf(totals);

@@ -48,12 +48,11 @@ public record Caller(
         return new Caller(role, id, forwardedBy, request, rights, from);
     }
 
-    /** The current caller. */
     public static Optional<Caller> current() {
         return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
     }
 
-    /** The id of what the current caller has signed. */
+    /** Returns the idempotency key of the current caller's signed request, if any. */
     public static Optional<UUID> operation() {
         return current().map(Caller::signed).map(Signed::operation);
     }
@@ -63,7 +62,7 @@ public record Caller(
         return role.equals("node");
     }
 
-    /** {@code operator admin}, with the node that sent it on. */
+    /** Formats the caller as in {@code operator admin}, followed by the forwarding node, if any. */
     @Override
     public String toString() {
         return role + " " + id + (forwardedBy == null ? "" : " by way of node " + forwardedBy);

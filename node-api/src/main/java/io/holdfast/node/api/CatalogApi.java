@@ -16,7 +16,6 @@ public interface CatalogApi {
      * @param silent the unreachable catalogs; empty when the list is complete
      */
     record PieceList(List<PieceView> pieces, List<Silent> silent) {
-        /** Copies the lists. */
         public PieceList {
             pieces = List.copyOf(pieces);
             silent = List.copyOf(silent);
@@ -28,7 +27,7 @@ public interface CatalogApi {
      *
      * @param endpoint where it was asked
      * @param standIn the site whose catalog has answered in its place; absent when only the cluster state's newest backups are known
-     * @param message all of that, and why, in a sentence
+     * @param message a one-sentence explanation, for display
      */
     record Silent(String catalog, String endpoint, @Nullable String standIn, String message) {}
 }

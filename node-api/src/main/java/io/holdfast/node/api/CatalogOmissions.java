@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a catalog row says that its backup lacks. For backups whose manifest lists no omissions, as none did before release 0.4.
+ * Reads what a backup is missing from its catalog row. Used if the manifest lists no omissions, as before release 0.4.
  *
- * @param type of the backup, such as {@code files/full}
+ * @param type the backup's type, such as {@code files/full}
  * @param fields the row's optional fields
  */
 public record CatalogOmissions(String type, Map<String, String> fields) {
@@ -21,7 +21,7 @@ public record CatalogOmissions(String type, Map<String, String> fields) {
                                 + seeJob());
     }
 
-    /** A note, if the job had other warnings. Those of a job that ships WAL say how it ended, not what it lacks. */
+    /** Returns a note if the job had other warnings. WAL jobs are exempt: their warnings only say how they ended. */
     public Optional<String> note() {
         return count("warnings")
                 .filter(_ ->

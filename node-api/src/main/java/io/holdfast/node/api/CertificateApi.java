@@ -23,7 +23,7 @@ public interface CertificateApi {
      * Distributes renewed certificates to the nodes, for their existing keys. Anything that is not a renewal of a node's
      * certificate is refused.
      *
-     * @return who has renewed one
+     * @return the holders whose certificates were renewed
      */
     @Route("POST /certificates/renewals")
     List<String> renewCertificates(Renewals renewals);
@@ -46,7 +46,6 @@ public interface CertificateApi {
      * @param chains PEM of each, then its issuers'
      */
     record Renewals(List<String> chains) {
-        /** Copies the list. */
         public Renewals {
             chains = List.copyOf(chains);
         }

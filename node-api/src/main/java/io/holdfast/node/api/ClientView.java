@@ -35,7 +35,7 @@ public record ClientView(
         @Nullable Boolean connected,
         @Nullable List<Wal> wal,
         @Nullable String refused) {
-    /** The constructor of release 0.3. */
+    /** Kept for compatibility with release 0.3. */
     public ClientView(
             UUID id,
             String name,
@@ -51,7 +51,6 @@ public record ClientView(
         this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, connected, wal, null);
     }
 
-    /** One that neither roams nor ships WAL. */
     public ClientView(
             UUID id,
             String name,
@@ -65,19 +64,17 @@ public record ClientView(
         this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, null, null);
     }
 
-    /** The same, of a roaming client. */
     public ClientView withConnected(boolean now) {
         return new ClientView(
                 id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, now, wal);
     }
 
-    /** This view for a roaming client whose agent is refused. */
+    /** Returns a copy for a roaming client whose agent is refused for the given reason. */
     public ClientView withRefused(String why) {
         return new ClientView(
                 id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, false, wal, why);
     }
 
-    /** The same, of a client that ships WAL. */
     public ClientView withWal(List<Wal> shipped) {
         return new ClientView(
                 id,
@@ -94,7 +91,7 @@ public record ClientView(
                 refused);
     }
 
-    /** {@link #wal}, or none. */
+    /** Returns {@link #wal}, or an empty list if it is absent. */
     public List<Wal> shippedWal() {
         return wal == null ? List.of() : wal;
     }
@@ -108,7 +105,7 @@ public record ClientView(
     }
 
     /**
-     * How much of a PostgreSQL server's work a loss would cost now.
+     * The WAL shipping lag of one PostgreSQL server.
      *
      * @param source as {@code pgbase://main}
      * @param storedSeconds the age of the newest moment that can be restored at the active site; absent: there is none
@@ -122,7 +119,7 @@ public record ClientView(
             @Nullable Double protectedSeconds,
             @Nullable String problem,
             @Nullable Boolean listing) {
-        /** The constructor of release 0.3. */
+        /** Kept for compatibility with release 0.3. */
         public Wal(
                 String source,
                 @Nullable Double storedSeconds,
@@ -131,7 +128,7 @@ public record ClientView(
             this(source, storedSeconds, protectedSeconds, problem, null);
         }
 
-        /** For a table: {@code 4 s}. */
+        /** Formats the lag for a table cell, such as {@code 4 s}. */
         public String brief() {
             if (storedSeconds == null) {
                 return "not shipped";
@@ -142,7 +139,7 @@ public record ClientView(
                             : span(protectedSeconds));
         }
 
-        /** For display. */
+        /** Describes the lag and any problem in a sentence. */
         public String words() {
             if (storedSeconds == null) {
                 return "none is stored" + (problem == null ? " yet" : ": " + problem);
@@ -163,7 +160,6 @@ public record ClientView(
         }
     }
 
-    /** One without facts. */
     public ClientView(
             UUID id,
             String name,
@@ -179,9 +175,9 @@ public record ClientView(
     /**
      * A client's upload quota for 30 days.
      *
-     * @param bytes that it may send
-     * @param sent by its backups that have ended
-     * @param since from when that is counted
+     * @param bytes the limit
+     * @param sent the bytes uploaded by finished backups
+     * @param since the start of the counted period
      */
     public record Quota(long bytes, long sent, Moment since) {
         /** For display: {@code 120 GB of 500 GB}. */
@@ -193,7 +189,7 @@ public record ClientView(
     /**
      * A summary of a client's resource, without its keys; about a tenth of the size.
      *
-     * @param sources with commas between them; {@code retired} for a client that is backed up no more
+     * @param sources with commas between them; {@code retired} for a client that is no longer backed up
      * @param drAddress absent when it has none
      * @param revoked whether it was revoked, and none of its agents has joined since
      */
@@ -205,7 +201,6 @@ public record ClientView(
             boolean critical,
             String owner,
             boolean revoked) {
-        /** Those of a client. */
         public static Facts of(ClientResource client, boolean revoked) {
             return new Facts(
                     client.group(),
@@ -221,22 +216,22 @@ public record ClientView(
     /**
      * Compliance with the recovery point objective.
      *
-     * @param target as people write it: {@code 3h}
+     * @param target the objective, such as {@code 3h}
      * @param seconds the period whose changes would be lost now
-     * @param held whether that is no more than the target
-     * @param takes seconds that its backups took lately; 0 when none is known
+     * @param held whether the target is met
+     * @param takes the duration of recent backups, in seconds; 0 if unknown
      * @param problem why the target cannot be met; absent when it can
      */
     public record Rpo(
             String target, double seconds, boolean held, double takes, @Nullable String problem) {}
 
     /**
-     * Compliance with the recovery time objective.
+     * Compliance with the recovery time objective. All but the target is absent until a restore has been measured.
      *
-     * @param target as people write it: {@code 1h}
-     * @param seconds that a restore of the newest good backup would take, as a restore has measured it; absent: none has
-     * @param measured when that one began
-     * @param held whether it takes no longer than the target; absent where nothing was measured
+     * @param target the objective, such as {@code 1h}
+     * @param seconds the estimated duration of restoring the newest good backup
+     * @param measured when the measured restore began
+     * @param held whether the target is met
      */
     public record Rto(
             String target,

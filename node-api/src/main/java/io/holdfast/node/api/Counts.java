@@ -6,7 +6,7 @@ import java.util.Locale;
 public final class Counts {
     private Counts() {}
 
-    /** {@code 1 client}, {@code 5,000 clients}. */
+    /** Formats a count with its noun, as in {@code 1 client} or {@code 5,000 clients}. */
     public static String of(long number, String noun) {
         return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
     }

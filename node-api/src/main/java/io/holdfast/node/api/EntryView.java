@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param path relative to the piece's root, lossy UTF-8
  * @param type {@code file}, {@code directory}, {@code symlink}, {@code hardlink}, {@code fifo}, ...;
- *     "more" when it is none but says that entries are left out, and how to see them
+ *     "more" for a marker that says how to see omitted entries
  * @param mode permission bits, as a number
  * @param uid numeric owner
  * @param gid numeric group
@@ -32,14 +32,13 @@ public record EntryView(
         long mtimeNanos,
         @Nullable Boolean blockDevice,
         @Nullable String contentId) {
-    /** A node of 0.2 sends no nanoseconds: they are then those of the microseconds. */
+    /** Derives {@code mtimeNanos} from {@code mtimeMicros} for 0.2 nodes, which do not send it. */
     public EntryView {
         if (mtimeNanos == 0) {
             mtimeNanos = TimeUnit.MICROSECONDS.toNanos(mtimeMicros);
         }
     }
 
-    /** An entry that is no block device and has no content id. */
     public EntryView(
             String path,
             String type,
@@ -53,7 +52,6 @@ public record EntryView(
         this(path, type, mode, uid, gid, mtimeMicros, size, linkTarget, mtimeNanos, null, null);
     }
 
-    /** An entry whose time is known to the microsecond. */
     public EntryView(
             String path,
             String type,

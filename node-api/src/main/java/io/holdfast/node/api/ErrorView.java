@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * An error response.
  *
  * @param error the kind as a stable word for scripts: {@code refused}, {@code stale-epoch}, ...
- * @param kind what the caller may conclude
+ * @param kind tells whether the request may have taken effect
  * @param message what happened, to which thing
  * @param next what to do next; may be empty
  * @param epoch of the node that answered, where known

@@ -3,13 +3,13 @@ package io.holdfast.node.api;
 import java.util.UUID;
 
 /**
- * A data piece that has expired and may still be at a site, or that is to expire.
+ * A backup that is scheduled to expire, or has expired but may still be stored at a site.
  *
- * @param piece its identity
- * @param expired when it has expired, or is to
- * @param canBeTakenBack whether it can be undone until then
+ * @param piece the backup's id
+ * @param expired when it expired or will expire
+ * @param canBeTakenBack whether the expiry can be undone until then
  * @param who the operator, or {@code retention}
- * @param reason why
+ * @param reason the reason for the expiry
  */
 public record ExpiryView(
         UUID piece, Moment expired, boolean canBeTakenBack, String who, String reason) {}

@@ -30,7 +30,6 @@ public record FailoverView(
         List<IdentifierView> rewritten,
         List<String> goOn,
         List<SuspendedView> suspended) {
-    /** Copies the lists. */
     public FailoverView {
         steps = List.copyOf(steps);
         rewritten = List.copyOf(rewritten);
@@ -38,7 +37,6 @@ public record FailoverView(
         suspended = List.copyOf(suspended);
     }
 
-    /** The same, with another fate of the clients. */
     public FailoverView withClients(
             List<IdentifierView> rewritten, List<String> goOn, List<SuspendedView> suspended) {
         return new FailoverView(

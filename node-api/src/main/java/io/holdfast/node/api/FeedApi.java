@@ -28,50 +28,49 @@ public interface FeedApi {
         WARNED,
         /** A good backup. */
         GOOD,
-        /** One with warnings that is at both sites. */
+        /** A good backup with warnings, stored at both sites. */
         WARNED_AT_BOTH,
-        /** A good one that is at both sites. */
+        /** A good backup, stored at both sites. */
         GOOD_AT_BOTH,
-        /** A restore has failed. */
         RESTORE_FAILED,
         /** A restore has worked. */
         RESTORED
     }
 
     /**
-     * One system.
+     * A client system whose jobs are in the feed.
      *
      * @param system its opaque id
-     * @param keepDays for how long its owner wants statistics
+     * @param keepDays how long its owner wants statistics kept
      */
     record Followed(long system, int keepDays) {}
 
     /**
-     * All systems.
+     * All systems in the feed.
      *
-     * @param digest changes with them
-     * @param systems by id
+     * @param digest changes whenever the list does
+     * @param systems sorted by id
      */
     record Roster(String digest, List<Followed> systems) {}
 
     /**
      * A request for the next page.
      *
-     * @param cursor of the page before; empty for the very beginning. It is good at every node, in every epoch
+     * @param cursor of the page before; empty for the very beginning. Valid at every node, in every epoch
      * @param system only this one's jobs, with cursors of their own; absent for all
      */
     record Ask(String cursor, @Nullable Long system) {}
 
     /**
-     * One job.
+     * A finished job.
      *
-     * @param system whose data it was
+     * @param system the opaque id of its system
      * @param job its opaque id
-     * @param day of UTC on which it began, counted from 1970
-     * @param outcome how it has ended
-     * @param millis how long it took; 0 when that is not known
-     * @param bytes that a backup stands for, or a restore has written
-     * @param storedBytes that it added to the store
+     * @param day the UTC day on which it began, counted from 1970
+     * @param outcome how it ended
+     * @param millis its duration; 0 if unknown
+     * @param bytes the source size of a backup, or the bytes written by a restore
+     * @param storedBytes the bytes that it added to the store
      */
     record Run(
             long system,
@@ -85,10 +84,10 @@ public interface FeedApi {
     /**
      * One page of jobs.
      *
-     * @param runs may be none, also where there are more
-     * @param cursor to ask with next
-     * @param more whether it is worth asking at once
-     * @param roster the digest of the systems that it keeps to: jobs of others were passed over
+     * @param runs may be empty even if more pages follow
+     * @param cursor the cursor for the next request
+     * @param more whether to request the next page immediately
+     * @param roster the digest of the systems that the page covers; jobs of other systems were skipped
      */
     record Page(List<Run> runs, String cursor, boolean more, String roster) {}
 }

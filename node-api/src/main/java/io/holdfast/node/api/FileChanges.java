@@ -22,7 +22,7 @@ public record FileChanges(
     private static final Pattern TEXT =
             Pattern.compile(FORMAT.replace("%d", "([0-9]{1,16})") + "( partial)?");
 
-    /** Those in a catalog row's optional fields; empty when the backup was not compared. */
+    /** Parses the counts from a catalog row's optional fields; empty if the backup was not compared. */
     public static Optional<FileChanges> of(Map<String, String> optional) {
         return Optional.of(TEXT.matcher(optional.getOrDefault(FIELD, "")))
                 .filter(Matcher::lookingAt)
@@ -36,7 +36,7 @@ public record FileChanges(
                                 text.group(6) != null));
     }
 
-    /** As a catalog row has it. */
+    /** Returns the form that is stored in the catalog row. */
     public String text() {
         return String.format(Locale.ROOT, FORMAT, added, changed, renamed, deleted, encrypted)
                 + (partial ? " partial" : "");

@@ -14,7 +14,7 @@ public interface FindApi {
     /**
      * A file search.
      *
-     * @param pattern a part of a name; with {@code *} or {@code ?} a whole name; with a slash, of a path
+     * @param pattern a substring of a name, or a glob with {@code *} or {@code ?}; with a slash, it is matched against paths
      * @param exact whether the pattern is one absolute path instead, as answers spell it
      * @param client name or id; absent: all
      * @param at only in the last backup until then, epoch microseconds; absent: in all
@@ -29,7 +29,7 @@ public interface FindApi {
             @Nullable Long at,
             int limit,
             @Nullable String scope) {
-        /** Wherever the caller may look. */
+        /** Creates a search without a scope. */
         public Search(
                 String pattern,
                 boolean exact,
@@ -39,7 +39,7 @@ public interface FindApi {
             this(pattern, exact, client, at, limit, null);
         }
 
-        /** The same within a scope. */
+        /** Returns a copy limited to the clients that the given roles may restore. */
         public Search within(String roles) {
             return new Search(pattern, exact, client, at, limit, roles);
         }

@@ -26,7 +26,6 @@ public record ForecastView(
             new ForecastView(
                     List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
 
-    /** Copies the lists. */
     public ForecastView {
         refused = List.copyOf(refused);
         ending = List.copyOf(ending);

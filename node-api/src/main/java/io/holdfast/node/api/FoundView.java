@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param gaps empty when all selected backups were searched
  */
 public record FoundView(List<Hit> hits, long paths, int clients, int pieces, List<Gap> gaps) {
-    /** Copies the lists. */
     public FoundView {
         hits = List.copyOf(hits);
         gaps = List.copyOf(gaps);
@@ -36,7 +35,6 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
             List<Version> versions,
             int allVersions,
             @Nullable Moment goneSince) {
-        /** Copies the list. */
         public Hit {
             versions = List.copyOf(versions);
         }
@@ -91,11 +89,11 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
         INDEXING,
         /** Its agent does not answer, or it has none at the active site. */
         SILENT,
-        /** Some of it cannot be read, or is beyond a limit. */
+        /** Some of the client's backups are unreadable or exceed a limit. */
         LEFT_OUT
     }
 
-    /** Where it has looked, for display: {@code 12 backups of 1 client}. */
+    /** Describes what was searched, such as {@code 12 backups of 1 client}. */
     public String searched() {
         return String.format(
                 Locale.ROOT,
@@ -106,7 +104,6 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
                 clients == 1 ? "" : "s");
     }
 
-    /** The gaps of one cause. */
     public List<Gap> gapsOf(Cause cause) {
         return gaps.stream().filter(gap -> gap.cause() == cause).toList();
     }

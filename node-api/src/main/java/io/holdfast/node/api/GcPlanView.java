@@ -10,22 +10,21 @@ import org.jspecify.annotations.Nullable;
  * @param stores every store of every site
  */
 public record GcPlanView(List<Store> stores) {
-    /** Copies the list. */
     public GcPlanView {
         stores = List.copyOf(stores);
     }
 
     /**
-     * A store.
+     * The garbage collection plan of one store.
      *
      * @param site the store's site
      * @param storage its logical address
-     * @param problem why it could not be asked; empty when it was
-     * @param frames that it has
-     * @param bytes of all files in its folder; a hole of a file counts, in a group of its own
-     * @param groups every byte in exactly one of them
-     * @param pieces every data piece that it has
-     * @param bucket what deleting all that waits or goes asks of its bucket; absent for a store on disk
+     * @param problem why it could not be queried; otherwise empty
+     * @param frames the number of stored frames
+     * @param bytes the size of all files in its folder, including holes, which form their own group
+     * @param groups the bytes by outcome; every byte is in exactly one group
+     * @param pieces all backups in the store
+     * @param bucket the bucket cost of deleting all unneeded data; absent for a store on disk
      */
     public record Store(
             String site,
@@ -36,7 +35,6 @@ public record GcPlanView(List<Store> stores) {
             List<Group> groups,
             List<Piece> pieces,
             @Nullable Cost bucket) {
-        /** Copies the lists. */
         public Store {
             groups = List.copyOf(groups);
             pieces = List.copyOf(pieces);
@@ -58,19 +56,19 @@ public record GcPlanView(List<Store> stores) {
      *
      * @param outcome STAYS, WAITS (unneeded, but blocked), GOES (with the next sweep) or DELETED
      * @param reason why
-     * @param frames how many they are; 0 for what the store holds beside frames
-     * @param bytes of them
+     * @param frames the number of frames; 0 for other data in the store
+     * @param bytes the group's size
      */
     public record Group(String outcome, String reason, long frames, long bytes) {}
 
     /**
-     * A data piece.
+     * The space that one backup uses.
      *
-     * @param piece its identity
-     * @param stays whether it holds what it refers to
-     * @param reason why
-     * @param bytes of all that it refers to
-     * @param ownBytes of what no piece listed before it refers to
+     * @param piece the backup's id
+     * @param stays whether it keeps its data from being collected
+     * @param reason why it does or does not
+     * @param bytes the size of all data that it references
+     * @param ownBytes the part that no backup earlier in the list references
      */
     public record Piece(UUID piece, boolean stays, String reason, long bytes, long ownBytes) {}
 }

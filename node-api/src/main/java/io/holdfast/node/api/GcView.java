@@ -23,7 +23,6 @@ public record GcView(
         @Nullable String abandoned,
         long keptAtOneSite,
         List<String> waits) {
-    /** Copies the lists. */
     public GcView {
         stores = List.copyOf(stores);
         runs = List.copyOf(runs);
@@ -31,17 +30,17 @@ public record GcView(
     }
 
     /**
-     * A store.
+     * The garbage collection status of one store.
      *
      * @param site the store's site
      * @param storage its logical address
-     * @param endpoint where it is dialled
-     * @param reachable whether its collector answers; the rest means nothing when not
-     * @param role of its site, as it knows it
-     * @param graceSeconds between two marks
-     * @param sessions open now
-     * @param marks those with fossils, oldest first
-     * @param freezes why a sweep would be refused; empty when it would not
+     * @param endpoint its actual address
+     * @param reachable whether its collector answers; if not, the remaining fields are meaningless
+     * @param role its site's role, as known to the store
+     * @param graceSeconds the grace period between two marks
+     * @param sessions the number of open sessions
+     * @param marks the marks with unswept frames, oldest first
+     * @param freezes the reasons that block a sweep, if any
      */
     public record Store(
             String site,
@@ -53,7 +52,6 @@ public record GcView(
             int sessions,
             List<Mark> marks,
             List<String> freezes) {
-        /** Copies the lists. */
         public Store {
             marks = List.copyOf(marks);
             freezes = List.copyOf(freezes);
@@ -63,13 +61,13 @@ public record GcView(
     /**
      * A mark phase whose unreferenced frames have not been deleted yet.
      *
-     * @param number of the mark
-     * @param epoch in which it was ordered
-     * @param made when
-     * @param sessions that were open then and are open still
+     * @param number its sequence number
+     * @param epoch the epoch in which it was ordered
+     * @param made when it ran
+     * @param sessions the number of sessions that were open then and still are
      * @param confirmed whether a second mark found the same
-     * @param frames found
-     * @param bytes of them
+     * @param frames the number of unreferenced frames
+     * @param bytes their total size
      */
     public record Mark(
             long number,
@@ -83,18 +81,18 @@ public record GcView(
     /**
      * A mark or sweep that was ordered on a store.
      *
-     * @param id its own
-     * @param site whose store
-     * @param storage its logical address
+     * @param id the run's id
+     * @param site the store's site
+     * @param storage the store's logical address
      * @param work MARK or SWEEP
-     * @param epoch in which
-     * @param node the leader
-     * @param began when
-     * @param ended when; absent while it goes on
-     * @param outcome DONE, WAITS, REFUSED, FAILED or UNKNOWN; empty while it goes on
-     * @param reasons why not
-     * @param frames found by a mark, or deleted by a sweep
-     * @param bytes of them
+     * @param epoch the epoch in which it was ordered
+     * @param node the leader that ordered it
+     * @param began the start time
+     * @param ended the end time; absent while running
+     * @param outcome DONE, WAITS, REFUSED, FAILED or UNKNOWN; empty while running
+     * @param reasons why it did not complete
+     * @param frames the number found by a mark, or deleted by a sweep
+     * @param bytes their total size
      */
     public record Run(
             UUID id,
@@ -109,7 +107,6 @@ public record GcView(
             List<String> reasons,
             long frames,
             long bytes) {
-        /** Copies the list. */
         public Run {
             reasons = List.copyOf(reasons);
         }

@@ -2,7 +2,7 @@ package io.holdfast.node.api;
 
 import java.util.function.Supplier;
 
-/** Marks a read that open pages poll. It creates no work, so it does not wake an idle node. */
+/** Marks a read as background polling by an open web page, so that it does not wake an idle node. */
 public final class Glance {
     private static final ScopedValue<Boolean> NOW = ScopedValue.newInstance();
 

@@ -64,7 +64,6 @@ public interface GroupRestoreApi {
         /** How many clients the group may have. */
         public static final int MOST_DEVICES = 10_000;
 
-        /** Copies the lists. */
         public GroupPlan {
             pieces = List.copyOf(pieces);
             rules = List.copyOf(rules);
@@ -72,20 +71,27 @@ public interface GroupRestoreApi {
         }
     }
 
-    /** A {@link TagRule}, as it was sent. */
+    /** The unvalidated wire form of a {@link TagRule}. */
     record GroupRule(String tag, boolean pattern, int reference) {
-        /** The same fields. */
         public static GroupRule of(TagRule rule) {
             return new GroupRule(rule.tag(), rule.pattern(), rule.reference());
         }
 
-        /** The rule. @throws io.holdfast.standard.FormatException when it is none */
+        /**
+         * Validates and converts the rule.
+         *
+         * @throws io.holdfast.standard.FormatException if it is invalid
+         */
         public TagRule checked() {
             return new TagRule(Objects.toString(tag, ""), pattern, reference);
         }
     }
 
-    /** @param reason why, for the audit and for the second person */
+    /**
+     * A request to start a prepared group restore.
+     *
+     * @param reason the justification, for the audit log and the approver
+     */
     record GroupStart(UUID id, @Nullable String reason) {}
 
     /**
@@ -117,9 +123,9 @@ public interface GroupRestoreApi {
 
     /** The result for one device. */
     enum DeviceResult {
-        /** It has taken the settings. */
+        /** The device has applied the settings. */
         RESTORED,
-        /** It had them already. */
+        /** The device already had these settings. */
         UNCHANGED,
         /** In a dry run: a rule fits its tag. */
         WOULD_RESTORE,
@@ -127,18 +133,18 @@ public interface GroupRestoreApi {
         NO_MATCH,
         /** A rule matches the reported tag, but no tag is configured for the device; nothing was sent. */
         UNCONFIRMED,
-        /** It has refused, or was refused; the message says why. */
+        /** The restore was rejected by or for the device; the message says why. */
         FAILED,
-        /** It does not answer, and was sent nothing. */
+        /** The device is unreachable; nothing was sent. */
         SILENT,
-        /** It does not answer, and may have taken the settings. */
+        /** The device stopped responding and may have applied the settings. */
         UNKNOWN,
-        /** It was not asked; the message says why. */
+        /** The device was not contacted; the message says why. */
         SKIPPED,
         /** Its turn has not come yet. */
         WAITING;
 
-        /** Whether the device is as it was meant to be. */
+        /** Whether this result counts as a success. */
         public boolean isGood() {
             return this == RESTORED || this == UNCHANGED || this == WOULD_RESTORE;
         }
@@ -152,7 +158,7 @@ public interface GroupRestoreApi {
     /**
      * One device of a group restore.
      *
-     * @param tag what it has said of itself; empty before that
+     * @param tag the tag that the device reported; empty until it responds
      * @param reference name of the reference device whose settings fit that; else empty
      */
     record GroupDevice(
@@ -184,7 +190,6 @@ public interface GroupRestoreApi {
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<GroupRule> rules,
             @JsonSetter(nulls = Nulls.AS_EMPTY) Map<DeviceResult, Integer> counts,
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<GroupDevice> devices) {
-        /** Copies the lists, and sorts the counts. */
         public GroupRestore {
             references = List.copyOf(references);
             rules = List.copyOf(rules);
@@ -197,7 +202,7 @@ public interface GroupRestoreApi {
             return counts.values().stream().mapToInt(Integer::intValue).sum();
         }
 
-        /** {@code 4998 RESTORED, 2 SILENT}. */
+        /** Formats the result counts, as in {@code 4998 RESTORED, 2 SILENT}. */
         public String summary() {
             return counts.entrySet().stream()
                     .map(count -> count.getValue() + " " + count.getKey())

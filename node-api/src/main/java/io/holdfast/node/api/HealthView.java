@@ -27,12 +27,10 @@ public record HealthView(
         Map<String, String> checks,
         @Nullable SitesView sites,
         @Nullable String keyring) {
-    /** Copies the map, sorted. */
     public HealthView {
         checks = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(checks));
     }
 
-    /** Of a cluster whose passphrase was never changed. */
     public HealthView(
             String status,
             String node,

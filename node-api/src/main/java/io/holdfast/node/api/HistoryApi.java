@@ -17,10 +17,10 @@ public interface HistoryApi {
      * The clients and period of a history query.
      *
      * @param client a name or id; absent for all
-     * @param days of UTC, today among them; 1 to {@value #MOST_DAYS}
+     * @param days the number of UTC days, including today; 1 to {@value #MOST_DAYS}
      */
     record Period(@Nullable String client, int days) {
-        /** Ten years. */
+        /** The longest period that can be queried: ten years. */
         public static final int MOST_DAYS = 3660;
 
         /** 30 days of all clients. */

@@ -13,23 +13,22 @@ import org.jspecify.annotations.Nullable;
  * @param days of these clients together, oldest first; empty when unknown
  */
 public record HistoryView(@Nullable String unknown, List<Client> clients, List<Day> days) {
-    /** Copies the lists. */
     public HistoryView {
         clients = List.copyOf(clients);
         days = List.copyOf(days);
     }
 
-    /** Of all these clients, in the last 24 hours. */
+    /** Sums all clients' outcomes of the last 24 hours. */
     public Outcomes last24h() {
         return sum(Client::last24h);
     }
 
-    /** Of all these clients, today and on the six days before. */
+    /** Sums all clients' outcomes of today and the six days before. */
     public Outcomes last7d() {
         return sum(Client::last7d);
     }
 
-    /** Of all these clients, in the whole period. */
+    /** Sums all clients' outcomes of the whole period. */
     public Outcomes total() {
         return sum(Client::total);
     }
@@ -42,19 +41,19 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
     public record Day(String date, Outcomes outcomes) {}
 
     /**
-     * One client.
+     * The backup status and history of one client.
      *
      * @param id of its resource
      * @param name its name
      * @param group its group
      * @param policy its group's policy
      * @param critical whether the business needs it at DR
-     * @param retired whether it is backed up no more
+     * @param retired whether it is no longer backed up
      * @param newest when the newest good backup began that can be restored; absent when there is none
-     * @param atBoth whether that one is proven at both sites
+     * @param atBoth whether that backup is confirmed at both sites
      * @param trouble what needs attention, in a sentence without its full stop; absent when nothing does
-     * @param points how many backups it has, but for incomplete ones after the newest good one; -1 when a catalog does not answer
-     * @param pointsAtOneSite of these, not proven at both sites
+     * @param points how many backups it has, excluding incomplete ones after the newest good one; -1 when a catalog does not answer
+     * @param pointsAtOneSite how many of these are not confirmed at both sites
      * @param sizeBytes of the sources in its newest backup; -1 when unknown
      * @param restore how long a whole restore takes; absent when no recent job measures it
      * @param last24h outcomes of the last 24 hours
@@ -84,7 +83,7 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
             String strip,
             @Nullable Long backupBytes,
             @Nullable String silentSite) {
-        /** As in release 0.2. */
+        /** Kept for compatibility with release 0.2. */
         public Client(
                 UUID id,
                 String name,

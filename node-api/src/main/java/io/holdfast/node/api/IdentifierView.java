@@ -16,7 +16,6 @@ public record IdentifierView(
         @Nullable String physical,
         @Nullable String refusal,
         List<Rewrite> rewrites) {
-    /** Copies the list. */
     public IdentifierView {
         rewrites = List.copyOf(rewrites);
     }
@@ -27,7 +26,7 @@ public record IdentifierView(
      * @param where {@code head}, {@code IP}, {@code catalog}, ...
      * @param from the logical address
      * @param to the physical one
-     * @param rule what said so: {@code client DR address}, {@code replication row 10.1.1.1 -> ...}
+     * @param rule the rule that applied: {@code client DR address}, {@code replication row 10.1.1.1 -> ...}
      */
     public record Rewrite(String where, String from, String to, String rule) {}
 }

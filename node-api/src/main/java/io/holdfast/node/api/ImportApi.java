@@ -18,7 +18,7 @@ public interface ImportApi {
         throw notServed();
     }
 
-    /** For implementations that were written before these calls. */
+    /** Returns the error of the default methods, which exist for implementations that predate these calls. */
     private static ApiException notServed() {
         return new ApiException(
                 ApiException.Kind.NOT_FOUND,
@@ -31,8 +31,8 @@ public interface ImportApi {
      *
      * @param origin {@code PROGRAM/ID}, in letters, digits and hyphens
      * @param timeMicros when it was made
-     * @param sources the absolute paths that it is of
-     * @param keepUntilMicros retention leaves it alone until then
+     * @param sources the absolute paths that it covers
+     * @param keepUntilMicros retention must keep it until then
      * @param expiryMicros the expiry that was planned when it was made; absent when its program records none
      * @param publicKey of the caller's connection to the storage: P-256, X.509, in base64
      */
@@ -44,14 +44,13 @@ public interface ImportApi {
             long keepUntilMicros,
             @Nullable Long expiryMicros,
             String publicKey) {
-        /** Copies the list. */
         public ImportRequest {
             sources = List.copyOf(sources);
         }
     }
 
     /**
-     * What the caller needs to upload it.
+     * The job order and credentials for uploading an imported backup.
      *
      * @param order the {@code JobOrder} that an agent would get, in base64
      * @param certificates for the caller's key, as an agent of the client; PEM
@@ -59,12 +58,11 @@ public interface ImportApi {
     record ImportJob(UUID job, String order, String certificates) {}
 
     /**
-     * How an import goes.
+     * A progress report of an import.
      *
      * @param events the {@code JobEvent}s that an agent would send, each in base64
      */
     record ImportReport(UUID job, List<String> events) {
-        /** Copies the list. */
         public ImportReport {
             events = List.copyOf(events);
         }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of {@link NodeApi} for searching and counting jobs. */
 public interface JobSearchApi {
-    /** How many jobs one answer has at most. */
+    /** The maximum number of jobs in one response. */
     int PAGE = 50;
 
     /** Searches the jobs in the cluster state: running ones first, then the newest. */
@@ -43,10 +43,10 @@ public interface JobSearchApi {
      * The results of a job search.
      *
      * @param rows at most {@value #PAGE}
-     * @param matching how many there are in all
-     * @param outcomes how many there are of each, whichever one was asked for
-     * @param hours the last 24, oldest first, whichever time and outcome were asked for
-     * @param keptSince the cluster state has forgotten jobs from before; absent when it has all of the time that was asked for
+     * @param matching the total number of matches
+     * @param outcomes the number of jobs per outcome, ignoring the outcome filter
+     * @param hours the last 24 hours, oldest first, ignoring the time and outcome filters
+     * @param keptSince older jobs have been pruned from the cluster state; absent if the requested period is complete
      */
     record Found(
             List<Row> rows,
@@ -54,14 +54,12 @@ public interface JobSearchApi {
             Map<String, Integer> outcomes,
             List<Hour> hours,
             @Nullable Moment keptSince) {
-        /** Copies the lists and the map. */
         public Found {
             rows = List.copyOf(rows);
             outcomes = Map.copyOf(outcomes);
             hours = List.copyOf(hours);
         }
 
-        /** How many have an outcome. */
         public int count(String outcome) {
             return outcomes.getOrDefault(outcome, 0);
         }
@@ -74,10 +72,10 @@ public interface JobSearchApi {
      * A job summary; see {@link JobView} for the fields.
      *
      * @param kind {@code backup}, {@code restore}, or its {@code dry run}
-     * @param message of a backup alone
+     * @param message only set for backups
      * @param outcome {@code running}; {@code failed}, also when its piece lacks a source or is lost; {@code cancelled}; {@code
      *     moved} to a successor; of a restore {@code done}; of a backup {@code both-sites}, {@code one-site} or {@code expired}
-     * @param progress absent while it runs and no leader tells
+     * @param progress absent while it runs and no leader reports it
      * @param part how far a running one is, 0 to 1, by the size of the backup before or of what it restores; absent when unknown
      */
     record Row(
@@ -100,16 +98,15 @@ public interface JobSearchApi {
     /**
      * A job's progress over time.
      *
-     * @param failures how many of its client and kind have failed in a row, up to this one
-     * @param samples oldest first; the leader that followed it has them, of its last 500 jobs, until it ends
+     * @param failures the number of consecutive failed jobs of this client and kind, up to this one
+     * @param samples oldest first; the leader keeps them in memory for its last 500 jobs
      */
     record Course(Row job, int failures, List<Sample> samples) {
-        /** Copies the list. */
         public Course {
             samples = List.copyOf(samples);
         }
     }
 
-    /** What a job had read, and found new, at a time in epoch milliseconds. */
+    /** A job's byte counters at a point in time, in epoch milliseconds. */
     record Sample(long millis, long bytesRead, long bytesNew) {}
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param protection of a backup: whether all of it is at the other site
  * @param protectedAt when it was shown DR_PROTECTED
  * @param protectedSeconds from {@code ended} to {@code protectedAt}
- * @param safety how safe its record and its piece are, and whether that is enough
+ * @param safety its protection level, and whether that satisfies the policy
  * @param identifiers its pairs, logical as stored and physical as resolved
  * @param log newest lines last, bounded
  */
@@ -52,18 +52,15 @@ public record JobView(
         Safety safety,
         List<Pair> identifiers,
         List<LogLine> log) {
-    /** Copies the lists. */
     public JobView {
         identifiers = List.copyOf(identifiers);
         log = List.copyOf(log);
     }
 
-    /** What the job does. */
     public JobKind jobKind() {
         return JobKind.of(kind, level);
     }
 
-    /** The same job with another log. */
     public JobView withLog(List<LogLine> lines) {
         return new JobView(
                 id,
@@ -111,14 +108,14 @@ public record JobView(
     }
 
     /**
-     * Counts of a job.
+     * The progress counters of a job.
      *
      * @param phase {@code scan}, {@code send}, {@code commit}, {@code restore}, or empty
      * @param files files looked at (backup) or written (restore)
      * @param filesUnchanged of those, with the size, times and inode that they had before
      * @param bytesRead read from the source, or written to the target
      * @param bytesNew of chunks that the storage lacked, before compression
-     * @param bytesStored the same, as sealed frames
+     * @param bytesStored the size of those chunks after compression and encryption
      * @param bytesDurable of those, acknowledged by the storage
      * @param chunksDurable how many chunks that is
      * @param sourceBytes what the piece represents, changed or not; 0 until known
@@ -142,7 +139,6 @@ public record JobView(
         /** The prefix of the phase of a job that waits for an unreachable peer. */
         public static final String WAITS = "waits for ";
 
-        /** Nothing yet. */
         public static final Progress NONE = new Progress("", 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, null);
     }
 

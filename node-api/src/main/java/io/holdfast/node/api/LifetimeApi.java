@@ -64,7 +64,7 @@ public interface LifetimeApi {
     }
 
     /**
-     * An operator's word that a machine has a client's current data.
+     * An operator's confirmation that a machine has a client's current data.
      *
      * @param client its name or id
      * @param sources absent or empty for all

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param officeHours whether it is office hours
  * @param backlogBytes at most this much is still to be sent; absent when a store does not say
  * @param caughtUpAt when that will have arrived, if nothing is added; absent when there is nothing to send, or it is not known
- * @param unknown why it is not known
+ * @param unknown why the catch-up time is unknown
  */
 public record LinkView(
         String to,

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The writes that the lost site acknowledged and that may be missing here: jobs that this site's log has as open or unprotected,
  * and the time after which nothing is known. Completed when the lost site returns.
  *
- * @param epoch that opened with it; absent before any failover
+ * @param epoch the epoch that the failover opened; absent before any failover
  * @param unknownSince last contact with the lost site: what came later was never seen here
  * @param complete whether the lost site has returned and named the rest
  * @param entries one per job, oldest first
@@ -18,27 +18,26 @@ public record LossLedgerView(
         @Nullable Moment unknownSince,
         boolean complete,
         List<Entry> entries) {
-    /** Copies the list. */
     public LossLedgerView {
         entries = List.copyOf(entries);
     }
 
     /**
-     * One job.
+     * A job that may have been lost in the failover.
      *
      * @param job its id
      * @param client its client
      * @param clientName its name
      * @param piece the data piece, where known
      * @param state {@code OPEN}: no outcome seen; {@code UNPROTECTED}: completed, not protected, or kept
-     *     by the lost site alone because the other one has let it go; {@code UNSEEN}: named by the
+     *     by the lost site alone because the other one has expired it; {@code UNSEEN}: named by the
      *     returned site only
-     * @param started leader's time; 0 when nobody remembers the job
+     * @param started leader's time; 0 if unknown
      * @param committed when it was acknowledged, where known
      * @param sizeBytes source bytes, where known; else 0
      * @param resolution once the lost site is back: {@code MERGED}, {@code ABORTED}, {@code LOST};
      *     before that absent
-     * @param note for people
+     * @param note an explanation, for display
      */
     public record Entry(
             UUID job,

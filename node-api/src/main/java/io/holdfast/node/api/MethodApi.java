@@ -41,7 +41,7 @@ public interface MethodApi {
      *
      * @param client its name
      * @param version that it has now; null when it has none, or did not say
-     * @param problem why it does not have what is meant for it
+     * @param problem why the agent lacks the intended version
      * @param steps of the protocol, for display; only in the answer to a push
      */
     record Check(
@@ -53,7 +53,7 @@ public interface MethodApi {
             Moment at,
             List<String> steps) {}
 
-    /** A place in a package. */
+    /** An offset within the package that has this digest. */
     record PartAt(String sha256, long offset) {}
 
     /**
@@ -64,7 +64,7 @@ public interface MethodApi {
      */
     record Part(String sha256, long bytes, long offset, String content) {}
 
-    /** How many bytes of a package a node has: the next part begins there. With all, it is durable. */
+    /** The number of bytes received so far, which is the offset of the next part. A complete package is durable. */
     record Received(long bytes) {}
 
     /**

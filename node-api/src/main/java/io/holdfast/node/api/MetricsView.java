@@ -11,7 +11,6 @@ import java.util.TreeMap;
  * @param metrics sorted as they should be read; names are unique
  */
 public record MetricsView(List<Metric> metrics) {
-    /** Copies the list. */
     public MetricsView {
         metrics = List.copyOf(metrics);
     }
@@ -33,20 +32,18 @@ public record MetricsView(List<Metric> metrics) {
      * @param samples at least one; each with the same labels
      */
     public record Metric(String name, String help, Kind kind, List<Sample> samples) {
-        /** Copies the list. */
         public Metric {
             samples = List.copyOf(samples);
         }
     }
 
     /**
-     * One number.
+     * One value of a metric.
      *
-     * @param labels what tells it from the others of its metric
-     * @param value the number
+     * @param labels distinguish it from the metric's other samples
+     * @param value the current value
      */
     public record Sample(Map<String, String> labels, double value) {
-        /** Copies the map, sorted. */
         public Sample {
             labels = Collections.unmodifiableMap(new TreeMap<>(labels));
         }

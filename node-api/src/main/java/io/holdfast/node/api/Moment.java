@@ -20,12 +20,10 @@ public record Moment(String iso, long micros) {
     /** The maximum clock skew between nodes; beyond it, signatures are rejected. */
     private static final long CLOCKS_MICROS = 5 * 60 * 1_000_000L;
 
-    /** The moment of these epoch microseconds. */
     public static Moment of(long micros) {
         return new Moment(ISO.format(Instant.EPOCH.plus(micros, ChronoUnit.MICROS)), micros);
     }
 
-    /** The moment of an instant, to the microsecond. */
     public static Moment at(Instant instant) {
         return of(ChronoUnit.MICROS.between(Instant.EPOCH, instant));
     }
@@ -38,7 +36,6 @@ public record Moment(String iso, long micros) {
         return micros > nowMicros + CLOCKS_MICROS;
     }
 
-    /** As messages say it. */
     @Override
     public String toString() {
         return iso;

@@ -12,7 +12,6 @@ import java.util.UUID;
  * @param doingMillis since the last of the steps
  */
 public record MoveView(UUID operation, List<StepView> steps, String doing, long doingMillis) {
-    /** Copies the list. */
     public MoveView {
         steps = List.copyOf(steps);
     }

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /** Ranks what needs attention, alike for the status, the console and alerts. */
 public final class NeedSeverity {
-    /** The kinds that can wait for the morning. Every other kind is critical. */
+    /** The problem kinds that are only warnings. Every other kind is critical. */
     public static final Set<String> WARNINGS =
             Set.of(
                     "agent-silent",
@@ -51,7 +51,6 @@ public final class NeedSeverity {
 
     private NeedSeverity() {}
 
-    /** Whether a kind of problem needs somebody now. */
     public static boolean isCritical(String kind) {
         return !WARNINGS.contains(kind);
     }

@@ -24,12 +24,12 @@ public record Origin(String address, String said) {
     /** The origin of a node's own actions. */
     public static final Origin NONE = new Origin("", "");
 
-    /** Of a connection, such as a browser's. */
+    /** Returns the origin of a direct connection, such as a browser's. */
     public static Origin of(InetSocketAddress peer) {
         return of(peer, null);
     }
 
-    /** Of a connection with what its {@link #HEADER} says: the last three addresses in it, and nothing else. */
+    /** Returns the origin of a connection, keeping only the last three addresses from its {@link #HEADER}. */
     public static Origin of(InetSocketAddress peer, @Nullable String header) {
         List<String> said =
                 header == null

@@ -24,7 +24,6 @@ public record Outcomes(
     /** No backup at all. */
     public static final Outcomes NONE = new Outcomes(0, 0, 0, 0, 0, 0, 0);
 
-    /** Returns the sum of both. */
     public Outcomes plus(Outcomes more) {
         return new Outcomes(
                 good + more.good,
@@ -41,12 +40,12 @@ public record Outcomes(
         return good + failed + missed + cancelled;
     }
 
-    /** The part that was good, 0 to 1; empty when none was due. */
+    /** Returns the success rate, from 0 to 1; empty if no backup was due. */
     public OptionalDouble rate() {
         return due() == 0 ? OptionalDouble.empty() : OptionalDouble.of((double) good / due());
     }
 
-    /** {@code 99.4 %}, rounded down: {@code 100 %} means all. A dash when none was due. */
+    /** Formats the success rate as in {@code 99.4 %}, rounded down; a dash if no backup was due. */
     public String percent() {
         if (due() == 0) {
             return "-";
@@ -56,7 +55,7 @@ public record Outcomes(
     }
 
     /**
-     * The best that a day with these outcomes has: {@code b} a backup at both sites, {@code l} at one, {@code f} only
+     * Returns the code of the best outcome: {@code b} a backup at both sites, {@code l} at one, {@code f} only
      * failed or cancelled ones, {@code m} only missed ones, {@code n} none was due.
      */
     public char letter() {

@@ -24,10 +24,9 @@ public record OutlookView(
         List<IdentifierView> unmapped,
         List<Rehearsal> rehearsals,
         List<String> rehearsalTimes) {
-    /** Older reports stay in the cluster state. */
+    /** The maximum number of rehearsals listed. Older reports remain in the cluster state. */
     public static final int MOST_REHEARSALS = 8;
 
-    /** Copies the lists. */
     public OutlookView {
         atRisk = List.copyOf(atRisk);
         criticalWaiting = List.copyOf(criticalWaiting);
@@ -37,7 +36,7 @@ public record OutlookView(
     }
 
     /**
-     * A {@link RehearsalView} in short.
+     * A summary of a {@link RehearsalView}.
      *
      * @param id of its report
      * @param started when; absent when its report cannot be read
@@ -53,7 +52,6 @@ public record OutlookView(
             int gaps,
             String finding,
             @Nullable RehearsalCoverage coverage) {
-        /** Without coverage. */
         public Rehearsal(
                 UUID id,
                 @Nullable Moment started,

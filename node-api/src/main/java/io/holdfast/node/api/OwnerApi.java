@@ -11,14 +11,14 @@ public interface OwnerApi {
     /** The name prefix of restore tests in an owner's test folder. */
     String TEST = "test-";
 
-    /** The name prefix of all other copies. */
+    /** The name prefix of restored copies that are not restore tests. */
     String COPY = "copy-";
 
     /** The clients that the caller may see, with their owners and verdicts; by name. */
     @Route(value = "GET /owners/systems", patience = Route.Patience.LONG)
     List<Owned> systems();
 
-    /** The verdicts that the cluster state has of a client, by name or id; that of the newest test first. */
+    /** Lists the stored verdicts of a client, given by name or id, newest test first. */
     @Route("GET /owners/verdicts?client")
     List<Verdict> verdicts(String client);
 
@@ -68,27 +68,27 @@ public interface OwnerApi {
     /**
      * A client, as its owner sees it.
      *
-     * @param id of its resource
+     * @param id its resource id
      * @param name its name
      * @param sources what is backed up
-     * @param retired whether it is backed up no more
-     * @param owner as its resource says
+     * @param retired whether it is no longer backed up
+     * @param owner the owner's name
      * @param people who can sign in for that owner; without any the client is orphaned
-     * @param testFolder where copies may go; absent when nowhere
-     * @param testProgram what makes a container or a machine of a test; absent when nothing does
-     * @param lends whether the owner's permit has it: such clients of one owner restore each other's backups
+     * @param testFolder the folder for restored copies, if any
+     * @param testProgram the program that turns a restore test into a container or machine, if any
+     * @param lends whether the owner's permit covers it; such clients can restore each other's backups
      * @param ledger its id in the {@link FeedApi}
-     * @param handover absent once one of its people has said that it is theirs, and while it has no owner
-     * @param message the newest one about it; absent when there is none
+     * @param handover absent once the owner has accepted the client, and while it has no owner
+     * @param message the newest message about it, if any
      * @param nextBackup absent when none is planned
-     * @param idle why none is; else absent
-     * @param certification how it stands
-     * @param lifeDays for how long after its test a good verdict counts: shorter for a critical client
-     * @param verdict of its newest test that has one, without the proof; absent when none has
-     * @param until when that one ends, or has ended; absent unless it is a good one
-     * @param running its open jobs, dry runs aside
-     * @param troubled its newest backup, when that has failed or has warnings
-     * @param undecided its newest restore test, when that has ended and waits for a verdict
+     * @param idle why no backup is planned; otherwise absent
+     * @param certification its certification status
+     * @param lifeDays how long a positive verdict stays valid after its test; shorter for a critical client
+     * @param verdict the verdict on its newest judged test, without the proof, if any
+     * @param until when that verdict expires; absent unless it is positive
+     * @param running its open jobs, except dry runs
+     * @param troubled its newest backup, if that failed or has warnings
+     * @param undecided its newest restore test, if that has ended and awaits a verdict
      */
     record Owned(
             UUID id,
@@ -114,10 +114,10 @@ public interface OwnerApi {
             @Nullable UUID undecided) {}
 
     /**
-     * A client that its owner has not accepted yet. It is theirs all the same.
+     * A client assignment that the new owner has not accepted yet. It is in effect nonetheless.
      *
-     * @param from the owner who had accepted it before; absent when none had
-     * @param declinedBy who has said that it is not theirs; absent when nobody has answered
+     * @param from the previous owner who had accepted the client, if any
+     * @param declinedBy the user who declined it; absent until somebody responds
      */
     record Handover(@Nullable String from, @Nullable String declinedBy) {}
 
@@ -135,15 +135,15 @@ public interface OwnerApi {
     /**
      * One message about a client.
      *
-     * @param by who wrote it
-     * @param ofOwner whether that is a data owner, and nobody of the backup team
-     * @param at when
+     * @param by the author
+     * @param ofOwner whether the author is a data owner rather than on the backup team
+     * @param at when it was written
      * @param text as it was typed
      */
     record Message(String by, boolean ofOwner, Moment at, String text) {}
 
     /**
-     * A message to be kept.
+     * A request to add a message to a client's thread.
      *
      * @param client name or id
      * @param text 1 to {@value #MOST_CHARS} characters
@@ -173,14 +173,16 @@ public interface OwnerApi {
      * A data owner's settings.
      *
      * @param tell which jobs to be notified of
-     * @param to a mail address, or the URL of a webhook; empty for nowhere. An answer has only the beginning of a URL and {@value
-     *     #HIDDEN}; sent back so, it stays
-     * @param remindDays how often systems are named that wait for the person; 0 for never, at most {@value #MOST_REMIND_DAYS}
-     * @param dates their language
-     * @param keepYears for how long portals keep statistics, 1 to {@value #MOST_YEARS}; of an owner's people the longest counts
+     * @param to a mail address or webhook URL; empty for none. Responses mask the end of a URL with {@value #HIDDEN}, and
+     *     sending the masked value back keeps the URL
+     * @param remindDays the interval of reminders about systems that await action; 0 for never, at most {@value
+     *     #MOST_REMIND_DAYS}
+     * @param dates the locale of dates
+     * @param keepYears how long portals keep statistics, 1 to {@value #MOST_YEARS}; the largest value among an owner's users
+     *     applies
      */
     record Settings(Tell tell, String to, int remindDays, Dates dates, int keepYears) {
-        /** Stands for the rest of a URL. */
+        /** Replaces the secret part of a webhook URL in responses. */
         public static final String HIDDEN = "…";
 
         /** The longest interval between reminders. */
@@ -189,15 +191,14 @@ public interface OwnerApi {
         /** The longest retention of statistics. */
         public static final int MOST_YEARS = 10;
 
-        /** The default settings. */
         public static final Settings DEFAULT = new Settings(Tell.FAILURE, "", 7, Dates.ENGLISH, 5);
 
-        /** The same with another address. */
+        /** Returns a copy with another notification address. */
         public Settings sentTo(String other) {
             return new Settings(tell, other, remindDays, dates, keepYears);
         }
 
-        /** Omits the URL. */
+        /** Omits the webhook URL, which is a secret. */
         @Override
         public String toString() {
             return "Settings";
@@ -207,8 +208,8 @@ public interface OwnerApi {
     /**
      * A user's settings, with the allowed destinations and the delivery status.
      *
-     * @param settings as they are
-     * @param places the domains of mail and beginnings of URLs that the backup team allows
+     * @param settings the current settings
+     * @param places the mail domains and URL prefixes that the backup team allows
      * @param problem why the last message has not arrived; absent when it has
      */
     record Chosen(Settings settings, List<String> places, @Nullable String problem) {}
@@ -256,10 +257,10 @@ public interface OwnerApi {
             boolean compared) {}
 
     /**
-     * What an owner signs.
+     * An owner's assessment of a restore test, to be signed.
      *
-     * @param test exactly as the cluster has told it
-     * @param satisfied whether the result is good enough; never of a restore that has failed
+     * @param test exactly as the cluster returned it
+     * @param satisfied whether the result is good enough; must be false for a failed restore
      * @param comment in the owner's words; at most {@value #MOST_CHARS} characters, and may be empty
      */
     record Judgement(RestoreTest test, boolean satisfied, String comment) {
@@ -270,11 +271,11 @@ public interface OwnerApi {
     /**
      * A stored verdict on a restore test.
      *
-     * @param judgement what was said
-     * @param by who said it
-     * @param at when
+     * @param judgement the signed assessment
+     * @param by the signer
+     * @param at when it was given
      * @param proof the signature; absent in a list of systems
-     * @param flaw why the signature does not prove it, so that it counts for nothing; absent when it does
+     * @param flaw why the signature is invalid, which voids the verdict; absent if it is valid
      */
     record Verdict(
             Judgement judgement,
@@ -282,7 +283,7 @@ public interface OwnerApi {
             Moment at,
             @Nullable Proof proof,
             @Nullable String flaw) {
-        /** As a line of its client's thread; empty when it is void. */
+        /** Converts the verdict to a message in its client's thread; empty if its signature is invalid. */
         public Optional<Message> asMessage() {
             String said =
                     judgement.satisfied()
@@ -298,7 +299,7 @@ public interface OwnerApi {
     /**
      * A signature that anybody can check who has the cluster's root certificate.
      *
-     * @param statement the judgement, as the very JSON that was signed for
+     * @param statement the judgement, as the exact JSON that the signature covers
      * @param signed the text that was signed: it has the SHA-256 of the statement, and the time
      * @param signature ECDSA with SHA-256, DER, base64
      * @param certificates the signer's, then its issuer's, in PEM

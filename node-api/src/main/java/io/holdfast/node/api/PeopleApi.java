@@ -21,23 +21,23 @@ public interface PeopleApi {
     /**
      * A change of an account.
      *
-     * @param id of the account; a new one makes a new account
-     * @param name of the account
-     * @param replaces SHA-256 of what it was made from, which must still be there: of the certificates where an administrator changes it, of the
-     *     sealed wallet where its owner does; of the empty text for a new account
-     * @param fields those to be set; the others stay
+     * @param id the account's id; an unknown id creates an account
+     * @param name the account's name
+     * @param replaces the SHA-256 of the expected current value: the certificates for an administrator's change, the encrypted
+     *     wallet for the user's own, or the empty string for a new account
+     * @param fields the fields to set; others are unchanged
      */
     record AccountChange(UUID id, String name, String replaces, Map<String, String> fields) {}
 
     /**
      * Sessions that have ended, and codes that were used.
      *
-     * @param account whose
+     * @param account the account's id
      * @param marks each as {@code MARK:END}, with its end in seconds since 1970
      */
     record UsedUp(UUID account, String marks) {}
 
-    /** All users and tokens, or only the one of a name, if there is one. */
+    /** Lists all users and tokens, or only the one with the given name. */
     @Route("GET /accounts?name")
     Accounts accounts(@Nullable String name);
 

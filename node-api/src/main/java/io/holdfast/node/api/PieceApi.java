@@ -42,7 +42,6 @@ public interface PieceApi {
      * @param damage why the next one cannot be read; absent when it can
      */
     record FrameList(List<String> frames, @Nullable String damage) {
-        /** Copies the list. */
         public FrameList {
             frames = List.copyOf(frames);
         }

@@ -53,35 +53,33 @@ public record PieceView(
         String state,
         List<String> keptAt,
         Map<String, String> optional) {
-    /** Copies the list, and the map, sorted. */
     public PieceView {
         keptAt = List.copyOf(keptAt);
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));
     }
 
-    /** What decides the backup's label, and whether it is chosen. */
     public BackupFacts facts() {
         return BackupFacts.of(this);
     }
 
-    /** The path that the top of its tree has: {@code /postgres:/orders} of {@code postgres://orders}. */
+    /** Returns the path of the tree's root, such as {@code /postgres:/orders} for {@code postgres://orders}. */
     public String root() {
         return Source.path(dataPiece);
     }
 
-    /** What was backed up: several paths, where {@link #dataPiece} is only the folder that they are in. */
+    /** Returns the backed-up paths and named sources. If there are several, {@link #dataPiece} is their common folder. */
     public List<String> sources() {
         return facts().sources();
     }
 
-    /** The sources that it has as dumps, of databases for example: as files they do not come back as what they were. */
+    /** Returns the sources stored as dumps, such as databases, which a plain file restore does not recreate. */
     public List<String> dumps() {
         return sources().stream()
                 .filter(s -> Source.isNamed(s) && !Source.parse(s).isTree())
                 .toList();
     }
 
-    /** Which of the sources it should have and does not have whole: a disk was not mounted, for example. */
+    /** Returns the sources that are missing or incomplete, for example because a disk was not mounted. */
     public List<String> lacks() {
         return facts().lacks();
     }
@@ -91,7 +89,7 @@ public record PieceView(
         return facts().isEnding();
     }
 
-    /** The bytes that it sent, after deduplication and compression; empty when its row does not say. */
+    /** Returns the bytes uploaded after deduplication and compression, if the catalog row records them. */
     public Optional<Long> storedBytes() {
         return Optional.ofNullable(optional.get(CatalogRecord.STORED))
                 .filter(text -> text.matches("[0-9]{1,18}"))

@@ -69,10 +69,10 @@ public interface PortalApi extends FeedApi {
     Entry removeFactor(Typed typed);
 
     /**
-     * A node.
+     * A node's description of itself and its cluster.
      *
-     * @param cluster what people call its cluster
-     * @param epoch newest that it obeys, as in {@code 3.dr}
+     * @param cluster the cluster's display name
+     * @param epoch the newest epoch that it has accepted, as in {@code 3.dr}
      * @param leads whether it leads the active site
      * @param nodes host:port of the REST API of all nodes of both sites
      * @param provider the host at which owners sign in; absent without single sign-on
@@ -91,7 +91,7 @@ public interface PortalApi extends FeedApi {
      * @param back the page to come back to
      * @param ticket of the departure
      * @param state as the provider has sent it
-     * @param code the same
+     * @param code the provider's authorization code
      */
     record Trip(
             @JsonSetter(nulls = Nulls.AS_EMPTY) String portal,
@@ -112,8 +112,8 @@ public interface PortalApi extends FeedApi {
     /**
      * A redirect to the single sign-on provider.
      *
-     * @param address at the provider
-     * @param ticket has to come back with it, within a quarter of an hour
+     * @param address the provider's URL
+     * @param ticket must be returned with the callback, within 15 minutes
      */
     record Departure(String address, String ticket) {}
 
@@ -128,12 +128,12 @@ public interface PortalApi extends FeedApi {
     /**
      * The credentials that a user has supplied. Unused fields are empty.
      *
-     * @param name of the user
-     * @param password the present one
-     * @param chosen a new one
-     * @param code of the second factor
-     * @param ticket of a right password, of a link, or of a draft
-     * @param browser {@link Entry#browser} of an earlier time
+     * @param name the user name
+     * @param password the current password
+     * @param chosen the new password
+     * @param code the second-factor code
+     * @param ticket from the password step, an invitation link or a pending second factor
+     * @param browser the {@link Entry#browser} token from an earlier sign-in
      */
     record Typed(
             @JsonSetter(nulls = Nulls.AS_EMPTY) String name,
@@ -152,9 +152,9 @@ public interface PortalApi extends FeedApi {
     /**
      * The result of a sign-in step.
      *
-     * @param session sealed for the nodes; empty while a code is needed
-     * @param browser by which this browser's tries are counted apart from those of others; empty then, too
-     * @param ticket comes back with that code; else empty
+     * @param session the session token, which only nodes can decrypt; empty while a code is needed
+     * @param browser a token that gives this browser its own count of attempts; empty while a code is needed
+     * @param ticket must be returned with the code; empty if none is needed
      */
     record Entry(String session, String browser, String ticket) {}
 
@@ -168,21 +168,21 @@ public interface PortalApi extends FeedApi {
     /**
      * The signed-in user.
      *
-     * @param name of the user
-     * @param csrf what each form of this session sends back
-     * @param way what opens the account
-     * @param spares unused spare codes
-     * @param dates as the person wants them
+     * @param name the user name
+     * @param csrf the session's CSRF token
+     * @param way the authentication method
+     * @param spares the number of unused recovery codes
+     * @param dates the preferred locale of dates
      */
     record Self(String name, String csrf, AccountView.Way way, long spares, Dates dates) {}
 
     /**
      * A second factor that is not active yet.
      *
-     * @param ticket comes back with its first code
-     * @param uri what an app scans
-     * @param secret the same, to be typed
-     * @param spares codes for when the phone is lost
+     * @param ticket must be returned with the first code
+     * @param uri the URI that an authenticator app scans
+     * @param secret the key, for manual entry
+     * @param spares recovery codes
      */
     record Draft(String ticket, String uri, String secret, List<String> spares) {}
 }

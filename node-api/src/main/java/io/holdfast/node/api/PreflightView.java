@@ -40,7 +40,6 @@ public record PreflightView(
         List<String> goOn,
         List<SuspendedView> suspended,
         List<IdentifierView> unmapped) {
-    /** Copies the lists. */
     public PreflightView {
         refusals = List.copyOf(refusals);
         seen = List.copyOf(seen);
@@ -51,15 +50,13 @@ public record PreflightView(
 
     /** Whether a failover may be done. */
     public enum Verdict {
-        /** Yes. */
         ALLOWED,
         /** Only by force: the active site, or part of it, was seen alive. */
         NEEDS_FORCE,
-        /** No, not even by force. */
+        /** The failover is not possible, even with force. */
         REFUSED
     }
 
-    /** The same, with another fate of the clients. */
     public PreflightView withClients(
             List<String> goOn, List<SuspendedView> suspended, List<IdentifierView> unmapped) {
         return new PreflightView(
@@ -80,7 +77,7 @@ public record PreflightView(
                 unmapped);
     }
 
-    /** The same, with more findings. */
+    /** Returns a copy with more findings appended to {@link #seen}. */
     public PreflightView alsoSeen(List<String> more) {
         return new PreflightView(
                 node,

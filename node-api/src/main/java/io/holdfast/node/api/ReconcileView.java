@@ -45,7 +45,6 @@ public record ReconcileView(
         long chunksMissing,
         long chunksMoved,
         @Nullable List<String> notes) {
-    /** Copies the lists. */
     public ReconcileView {
         handedOver = List.copyOf(handedOver);
         merged = List.copyOf(merged);
@@ -55,7 +54,6 @@ public record ReconcileView(
         notes = notes == null ? null : List.copyOf(notes);
     }
 
-    /** A report without notes. */
     public ReconcileView(
             String state,
             @Nullable String site,
@@ -123,7 +121,7 @@ public record ReconcileView(
                     "NONE", null, null, 0, List.of(), List.of(), List.of(), List.of(), List.of(),
                     false, null, 0, 0, 0, 0);
 
-    /** A data piece that came back with the site. */
+    /** A backup that only the returned site had, now merged into the catalog. */
     public record Merged(
             UUID piece,
             UUID job,
@@ -135,7 +133,7 @@ public record ReconcileView(
             Protection protection) {}
 
     /**
-     * A changed setting of the divergent suffix.
+     * A resource that the returned site changed after the sites diverged.
      *
      * @param item id of the resource, for {@code holdfast reconcile apply}
      * @param resource name of the resource
@@ -194,7 +192,7 @@ public record ReconcileView(
     /** One field of a {@link Setting}, for display: a long value is cut, a missing one is a dash. */
     public record Difference(String name, String base, String theirs, String ours) {}
 
-    /** A job with two different pieces; verify both. */
+    /** A job for which the two sites have different backups. Both should be verified. */
     public record Corrupt(UUID job, String clientName, String theirs, String ours) {}
 
     /** Who has signed the report, and when. */

@@ -13,17 +13,16 @@ import java.util.Locale;
  * @param parts segments of the text; those at odd indexes are emphasized
  */
 public record Recoverability(List<String> parts) {
-    /** Copies the list. */
     public Recoverability {
         parts = List.copyOf(parts);
     }
 
-    /** Of a client, with times in the zone of {@code now}. */
+    /** Describes a client in English, with times in the zone of {@code now}. */
     public static Recoverability of(HistoryView.Client client, ZonedDateTime now) {
         return of(client, now, Dates.ENGLISH);
     }
 
-    /** The same with days in a language. */
+    /** Describes a client, with dates in the given locale. */
     public static Recoverability of(HistoryView.Client client, ZonedDateTime now, Dates dates) {
         return new Recoverability(List.of(marked(client, now, dates).split("\\*", -1)));
     }

@@ -9,15 +9,13 @@ package io.holdfast.node.api;
  * @param survivors how many others have no stand-in, and an own agent that answered that site
  */
 public record RehearsalCoverage(int clients, int backedUp, int restored, int survivors) {
-    /** A report lists no more clients; critical ones come first. */
+    /** The maximum number of clients in a report. Critical ones come first. */
     public static final int MOST_CLIENTS = 200;
 
-    /** A coverage without survivors. */
     public RehearsalCoverage(int clients, int backedUp, int restored) {
         this(clients, backedUp, restored, 0);
     }
 
-    /** Counts in a report. */
     public static RehearsalCoverage of(RehearsalView report) {
         return new RehearsalCoverage(
                 report.clients().size(),
@@ -41,7 +39,7 @@ public record RehearsalCoverage(int clients, int backedUp, int restored, int sur
                                 .count());
     }
 
-    /** As {@code 2 of 3 clients could be backed up there, 1 was restored}. */
+    /** Returns a summary such as {@code 2 of 3 clients could be backed up there, 1 was restored}. */
     public String text() {
         return backedUp
                 + " of "

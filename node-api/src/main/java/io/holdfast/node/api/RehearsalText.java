@@ -11,7 +11,6 @@ public final class RehearsalText {
 
     private RehearsalText() {}
 
-    /** The page. */
     public static String of(RehearsalView view) {
         StringBuilder page = new StringBuilder();
         line(page, "REHEARSAL %s   %s", view.verdict(), view.id());
@@ -169,7 +168,7 @@ public final class RehearsalText {
         return String.format(Locale.ROOT, "%.1f s", seconds);
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // every format stands in this class
+    @SuppressWarnings("AnnotateFormatMethod") // all format strings are in this class
     private static void line(StringBuilder page, String format, Object... values) {
         page.append(String.format(Locale.ROOT, format, values).stripTrailing()).append('\n');
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param verdict the overall result
  * @param productionEpoch the cluster's epoch, which did not change
  * @param sandboxEpoch that the sandbox opened, in the namespace DRILL; absent when it opened none
- * @param sandboxLineage random; absent as before
+ * @param sandboxLineage the sandbox's random lineage id; absent when it opened no epoch
  * @param snapshot the moment that was rehearsed
  * @param rto how long a failover would have taken
  * @param steps what was done
@@ -46,7 +46,6 @@ public record RehearsalView(
         List<String> gaps,
         boolean productionUntouched,
         @Nullable String notStored) {
-    /** Copies the lists. */
     public RehearsalView {
         steps = List.copyOf(steps);
         clients = List.copyOf(clients);
@@ -55,7 +54,7 @@ public record RehearsalView(
         gaps = List.copyOf(gaps);
     }
 
-    /** The same report, which could not be stored. */
+    /** Returns a copy that records why the report could not be stored. */
     public RehearsalView notStored(String why) {
         return new RehearsalView(
                 id,
@@ -89,7 +88,7 @@ public record RehearsalView(
     }
 
     /**
-     * The moment that was rehearsed.
+     * The cluster state from which the sandbox was created.
      *
      * @param entries last entry of the log that the sandbox was made from
      * @param replication how replication to this site stood
@@ -121,7 +120,7 @@ public record RehearsalView(
             @Nullable Long samples) {}
 
     /**
-     * A client in the sandbox's epoch.
+     * What would happen to one client after a failover.
      *
      * @param critical whether its backups must go on
      * @param fate {@code GOES_ON}, {@code SUSPENDED} or {@code REFUSED}
@@ -138,14 +137,13 @@ public record RehearsalView(
             boolean agentAnswers,
             List<IdentifierView> identifiers,
             String reason) {
-        /** Copies the list. */
         public Client {
             identifiers = List.copyOf(identifiers);
         }
     }
 
     /**
-     * A data piece that was tried.
+     * A backup that the rehearsal restored or checked.
      *
      * @param how {@code RESTORED} by the agent into a folder that was thrown away, read back and hashed
      *     with its key; or {@code FRAMES}: no agent with its key was reachable, and the storage proved
@@ -169,13 +167,11 @@ public record RehearsalView(
             long millis,
             List<String> problems,
             @Nullable List<Database> databases) {
-        /** Copies the lists. */
         public Sample {
             problems = List.copyOf(problems);
             databases = databases == null ? null : List.copyOf(databases);
         }
 
-        /** One without databases. */
         public Sample(
                 UUID piece,
                 String client,
@@ -194,7 +190,7 @@ public record RehearsalView(
     }
 
     /**
-     * What was proved of a database's dump.
+     * The result of testing a database dump.
      *
      * @param source as {@code postgres://orders}
      * @param result {@code LOADED} into a scratch server, {@code LOADED_IN_PART}, {@code FAILED}, or {@code BYTES_ONLY} where no

@@ -14,22 +14,21 @@ public final class Requests {
     private Requests() {}
 
     /**
-     * Changes of the resource DB.
+     * A batch of configuration changes.
      *
-     * @param put resources to be written, each after those that it names; at most {@link #MOST_CHANGES}
-     * @param delete ids of those to be deleted after that, each before those that it names; at most as many
+     * @param put resources to write, each after those that it references; at most {@link #MOST_CHANGES}
+     * @param delete ids of resources to delete afterwards, each before those that it references; at most as many
      */
     public record Changes(
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<ResourceView> put,
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> delete) {
-        /** Copies the lists. */
         public Changes {
             put = List.copyOf(put);
             delete = List.copyOf(delete);
         }
     }
 
-    /** The maximum per request; more would occupy the leader for seconds. */
+    /** The maximum number of changes per request; more would occupy the leader for seconds. */
     public static final int MOST_CHANGES = 20_000;
 
     /**
@@ -39,7 +38,7 @@ public final class Requests {
      * @param source path to back up, or a named source as {@code postgres://orders}; absent: the client's
      * @param level {@code full} or {@code incremental}
      * @param operation becomes the job's id when it is a UUIDv7 that is not taken; absent: a new one
-     * @param snapshot whether it reads a snapshot also where its client's backups do not
+     * @param snapshot whether to read from a snapshot even if the client is not configured to
      * @param output an identifier: the backup is refused unless it writes there; absent: wherever its client's backups go
      */
     public record Backup(
@@ -49,7 +48,6 @@ public final class Requests {
             @Nullable UUID operation,
             boolean snapshot,
             @Nullable String output) {
-        /** One that goes where its client's backups go. */
         public Backup(
                 String client,
                 @Nullable String source,
@@ -59,7 +57,6 @@ public final class Requests {
             this(client, source, level, operation, snapshot, null);
         }
 
-        /** One that reads as its client's backups do. */
         public Backup(
                 String client, @Nullable String source, String level, @Nullable UUID operation) {
             this(client, source, level, operation, false);
@@ -95,7 +92,6 @@ public final class Requests {
             boolean numericOwners,
             @Nullable UUID operation,
             @Nullable String grant) {
-        /** Copies the list. */
         public Restore {
             include = List.copyOf(include);
         }
@@ -123,21 +119,19 @@ public final class Requests {
         /** The maximum in one response. For more, repeat the call with {@code until} set to the oldest received. */
         public static final int MOST = 20_000;
 
-        /** From the newest on. */
         public PieceFilter(@Nullable String client, int limit, boolean partial) {
             this(client, limit, partial, null);
         }
 
-        /** From every catalog. */
         public PieceFilter(@Nullable String client, int limit) {
             this(client, limit, false);
         }
     }
 
     /**
-     * Entries of a data piece's tree.
+     * A request to list the files of a backup.
      *
-     * @param piece which
+     * @param piece the backup's id
      * @param path below its root; empty: the root
      * @param recursive everything below, or one level
      * @param via name or id of the client whose agent opens it; absent: the piece's own client
@@ -153,7 +147,7 @@ public final class Requests {
     /**
      * A failover to be done at this node's site.
      *
-     * @param force although the active site was seen alive
+     * @param force proceed although the active site was seen alive
      * @param operator who asks; the REST layer sets it from the certificate
      * @param reason why, for the audit
      * @param operation the idempotency key
@@ -179,7 +173,6 @@ public final class Requests {
             @Nullable UUID operation,
             @Nullable Integer drainSeconds,
             @Nullable Integer barrierSeconds) {
-        /** Checks the times. */
         public Switchover {
             inBounds("drain", drainSeconds, 0, MAX_DRAIN_SECONDS);
             inBounds("barrier", barrierSeconds, 1, MAX_BARRIER_SECONDS);
@@ -215,7 +208,7 @@ public final class Requests {
     /**
      * A request to enable or disable automatic failover.
      *
-     * @param on whether it may
+     * @param on whether to enable it
      * @param requires {@code metadata} or {@code protected-backups}; absent: as before
      * @param operator who asks; the REST layer sets it from the certificate
      * @param reason why, for the audit
@@ -239,7 +232,6 @@ public final class Requests {
      * @param operation becomes the report's id when it is a UUIDv7; absent: a new one
      */
     public record Rehearsal(int pieces, @Nullable UUID operation) {
-        /** Checks the number. */
         public Rehearsal {
             if (pieces < 0 || pieces > MAX_SAMPLES) {
                 throw new ApiException(
@@ -250,7 +242,7 @@ public final class Requests {
         }
     }
 
-    /** Most data pieces that one rehearsal samples. */
+    /** The maximum number of backups that one rehearsal samples. */
     public static final int MAX_SAMPLES = 100;
 
     /**
@@ -278,7 +270,7 @@ public final class Requests {
      * A request to fail a storage service over or back.
      *
      * @param device name or address of the storage's device
-     * @param force although its own store answers
+     * @param force proceed although its own store answers
      * @param operator taken from the certificate
      * @param reason why, for the audit
      */
@@ -300,19 +292,17 @@ public final class Requests {
      * @param pieces at most {@value #MAX_EXPIRING}
      * @param operator taken from the certificate
      * @param reason why, for the audit
-     * @param unlistedOf a client, of which the pieces that stores have and no catalog lists expire, too
+     * @param unlistedOf a client whose stored but uncatalogued backups also expire
      */
     public record Expire(
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> pieces,
             @Nullable String operator,
             @Nullable String reason,
             @Nullable String unlistedOf) {
-        /** Of listed pieces alone. */
         public Expire(List<UUID> pieces, @Nullable String operator, @Nullable String reason) {
             this(pieces, operator, reason, null);
         }
 
-        /** Copies the list and checks its length. */
         public Expire {
             pieces = List.copyOf(pieces);
             if (pieces.isEmpty() && unlistedOf == null || pieces.size() > MAX_EXPIRING) {
@@ -324,7 +314,7 @@ public final class Requests {
         }
     }
 
-    /** Most data pieces that one request expires. */
+    /** The maximum number of backups that one request expires. */
     public static final int MAX_EXPIRING = 1_000;
 
     /**
@@ -354,7 +344,6 @@ public final class Requests {
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> ids,
             @Nullable String operator,
             @Nullable String reason) {
-        /** Copies the list and checks its length. */
         public TakeBack {
             ids = List.copyOf(ids);
             if (ids.isEmpty() || ids.size() > MAX_EXPIRING) {

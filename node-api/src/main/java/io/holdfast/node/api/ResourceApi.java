@@ -27,7 +27,7 @@ public interface ResourceApi {
     @Route("PUT /resources/{id}")
     Saved<ResourceView> putResource(ResourceView resource);
 
-    /** Deletes a resource. Refused while others name it. Returns its id. */
+    /** Deletes a resource. Refused while others reference it. Returns its id. */
     @Route("DELETE /resources/{id}")
     Saved<UUID> deleteResource(UUID id);
 

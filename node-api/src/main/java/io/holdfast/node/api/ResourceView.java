@@ -32,13 +32,11 @@ public record ResourceView(
         Map<String, String> info,
         @Nullable String catalog,
         Map<String, String> optional) {
-    /** Copies the maps, sorted. */
     public ResourceView {
         info = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(info));
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));
     }
 
-    /** The view of a resource. */
     public static ResourceView of(Resource resource, long version) {
         return new ResourceView(
                 resource.id(),
@@ -52,7 +50,7 @@ public record ResourceView(
                 resource.optional());
     }
 
-    /** The same with another value of one info field. */
+    /** Returns a copy with one info field set. */
     public ResourceView with(String field, String value) {
         Map<String, String> other = new TreeMap<>(info);
         other.put(field, value);
@@ -60,7 +58,7 @@ public record ResourceView(
                 id, version, domain, category, name, type, other, catalog, optional);
     }
 
-    /** The same without one info field. */
+    /** Returns a copy with one info field removed. */
     public ResourceView without(String field) {
         Map<String, String> other = new TreeMap<>(info);
         other.remove(field);
@@ -68,7 +66,6 @@ public record ResourceView(
                 id, version, domain, category, name, type, other, catalog, optional);
     }
 
-    /** The resource. @throws FormatException when the type is unknown or the name is bad */
     public Resource toResource() {
         return new Resource(
                 id,
@@ -81,7 +78,11 @@ public record ResourceView(
                 optional);
     }
 
-    /** The type of a word. @throws FormatException when there is none */
+    /**
+     * Parses a resource type's name, ignoring case.
+     *
+     * @throws FormatException if it is unknown
+     */
     public static Resource.Type typeOf(String word) {
         for (Resource.Type type : Resource.Type.values()) {
             if (type.word().equals(Letters.lower(word))) {

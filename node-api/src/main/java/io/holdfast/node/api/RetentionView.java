@@ -10,20 +10,19 @@ import java.util.UUID;
  * @param pieces by source, newest first
  */
 public record RetentionView(List<Policy> policies, List<Piece> pieces) {
-    /** Copies the lists. */
     public RetentionView {
         policies = List.copyOf(policies);
         pieces = List.copyOf(pieces);
     }
 
     /**
-     * A policy.
+     * The retention settings of a policy.
      *
      * @param name its name
-     * @param retention clauses with commas between, or {@code forever}
-     * @param clients how many clients it is in force for
-     * @param retentionDr the same as {@code retention} for DR, also when the policy has none of its own
-     * @param drMayExpireFirst whether DR may let a piece go that local still keeps
+     * @param retention comma-separated clauses, or {@code forever}
+     * @param clients the number of clients that it applies to
+     * @param retentionDr the effective retention at DR
+     * @param drMayExpireFirst whether DR may expire a backup that local still keeps
      */
     public record Policy(
             String name,
@@ -33,15 +32,15 @@ public record RetentionView(List<Policy> policies, List<Piece> pieces) {
             boolean drMayExpireFirst) {}
 
     /**
-     * A data piece.
+     * The retention decision for one backup.
      *
-     * @param piece its identity
-     * @param clientName whose it is
-     * @param source what it is a backup of
-     * @param backupTime when, leader's time
+     * @param piece the backup's id
+     * @param clientName its client
+     * @param source what was backed up
+     * @param backupTime when it began, by the leader's clock
      * @param verdict KEEP while a site keeps it, EXPIRE (now) or GONE
-     * @param reason why; of both sites when they differ
-     * @param sites what becomes of it at each site
+     * @param reason the reason, for both sites if they differ
+     * @param sites the decision at each site
      */
     public record Piece(
             UUID piece,
@@ -51,14 +50,13 @@ public record RetentionView(List<Policy> policies, List<Piece> pieces) {
             String verdict,
             String reason,
             List<AtSite> sites) {
-        /** Copies the list. */
         public Piece {
             sites = List.copyOf(sites);
         }
     }
 
     /**
-     * A data piece at one site.
+     * The retention decision for a backup at one site.
      *
      * @param site {@code local} or {@code dr}
      * @param verdict KEEP, EXPIRE (now) or GONE

@@ -10,9 +10,9 @@ import java.lang.annotation.Target;
 @Target(ElementType.METHOD)
 public @interface Route {
     /**
-     * Verb, path below {@code /api/v1}, and names of what goes into the query, as in {@code GET
-     * /pieces/{piece}/entries?path&recursive}. The names are those of the fields of the method's only parameter, or its
-     * own. What changes something has that parameter as its body.
+     * The HTTP method, the path below {@code /api/v1} and the query parameters, as in {@code GET
+     * /pieces/{piece}/entries?path&recursive}. Names refer to the method's only argument or its fields. A mutating request
+     * sends that argument as its body.
      */
     String value();
 
@@ -21,13 +21,13 @@ public @interface Route {
 
     /** The timeout of a route. */
     enum Patience {
-        /** 3 seconds: a node that is well answers at once. */
+        /** 3 seconds, for calls that a healthy node answers immediately. */
         QUICK,
         /** 30 seconds. */
         USUAL,
-        /** 5 minutes: every store or catalog is asked. */
+        /** 5 minutes, for calls that query every store or catalog. */
         LONG,
-        /** 30 minutes: data is moved or read first. */
+        /** 30 minutes, for calls that move or read backup data. */
         MOVE
     }
 }

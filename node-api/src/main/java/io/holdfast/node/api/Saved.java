@@ -20,7 +20,7 @@ public record Saved<T>(
         UUID lineage,
         long index,
         T result) {
-    /** The same with another result. */
+    /** Returns a copy with another result. */
     public <R> Saved<R> with(R other) {
         return new Saved<>(level, rpoAtRisk, epoch, lineage, index, other);
     }

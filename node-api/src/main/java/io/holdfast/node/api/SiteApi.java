@@ -50,18 +50,18 @@ public interface SiteApi {
      *
      * @param site {@code dr} or {@code witness}
      * @param hosts of its nodes, to add it; an empty list removes it
-     * @param node a storage node that comes or goes instead, at that site, which may be {@code local} then
+     * @param node a storage node to add or remove instead of the whole site, which may then be {@code local}
      * @param move true: {@code node} is a stopped node of the passive site, and moves to the one host. Only {@code holdfast node move} and
      *     {@code recover} should ask for it, because they also prepare the node
      */
     record SiteChange(
             String site, List<String> hosts, @Nullable String node, @Nullable Boolean move) {
-        /** Of a storage node. */
+        /** Adds or removes a storage node. */
         public SiteChange(String site, List<String> hosts, @Nullable String node) {
             this(site, hosts, node, null);
         }
 
-        /** Of a whole site. */
+        /** Adds or removes a whole site. */
         public SiteChange(String site, List<String> hosts) {
             this(site, hosts, null);
         }

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param nodes those of the local site first
  */
 public record SitesView(long revision, List<SiteNode> nodes) {
-    /** Copies the list. */
     public SitesView {
         nodes = List.copyOf(nodes);
     }
@@ -24,17 +23,16 @@ public record SitesView(long revision, List<SiteNode> nodes) {
      * @param id for example {@code d1}
      * @param site {@code local}, {@code dr} or {@code witness}
      * @param rest where its API listens, {@code host:port}
-     * @param formerHosts those that it has moved from; absent if it never has
+     * @param formerHosts its previous hosts; absent if it has never moved
      */
     public record SiteNode(
             String id, String site, String rest, @Nullable List<String> formerHosts) {
-        /** One that has never moved. */
         public SiteNode(String id, String site, String rest) {
             this(id, site, rest, null);
         }
     }
 
-    /** As {@link Mbr#current}. */
+    /** Replaces a node's former host with its current one, like {@link Mbr#current}. */
     public Endpoint current(Endpoint service) {
         return nodes.stream()
                 .filter(n -> n.formerHosts() != null && n.formerHosts().contains(service.host()))
@@ -43,7 +41,6 @@ public record SitesView(long revision, List<SiteNode> nodes) {
                 .orElse(service);
     }
 
-    /** Of an MBR. */
     public static SitesView of(Mbr mbr) {
         List<SiteNode> all = new ArrayList<>();
         mbr.sites()

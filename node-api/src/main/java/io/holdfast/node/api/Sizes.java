@@ -8,7 +8,7 @@ public final class Sizes {
 
     private Sizes() {}
 
-    /** {@code 999 B}, {@code 1.5 MB}: powers of 1000. */
+    /** Formats a size in decimal units, as in {@code 999 B} or {@code 1.5 MB}. */
     public static String of(long bytes) {
         if (bytes < 0) {
             return "?";

@@ -42,7 +42,6 @@ public record StandingView(
         int backedUp,
         int waiting,
         @Nullable Integer survivors) {
-    /** One without survivors. */
     public StandingView(
             String name,
             String node,
@@ -86,13 +85,13 @@ public record StandingView(
     }
 
     /**
-     * One site.
+     * The reachability of one site.
      *
      * @param site {@code local} or {@code dr}
      * @param nodes as the MBR lists them
-     * @param silentSince since when none of them answers; absent while one does
-     * @param heard false when it has been silent since this node was started: it may be for longer
-     * @param contacts who can go and look
+     * @param silentSince since when none of its nodes has answered; absent while one does
+     * @param heard false if it has not answered since this node started, so the outage may be longer
+     * @param contacts the people who can check on the site
      */
     public record Side(
             String site,
@@ -100,7 +99,6 @@ public record StandingView(
             @Nullable Moment silentSince,
             boolean heard,
             List<Contact> contacts) {
-        /** Copies the lists. */
         public Side {
             nodes = List.copyOf(nodes);
             contacts = List.copyOf(contacts);
@@ -112,7 +110,7 @@ public record StandingView(
      *
      * @param id its name
      * @param address host:port of its REST API
-     * @param role its site's, as it says; absent when it does not answer
+     * @param role the site role that it reports; absent when it does not answer
      * @param leader whether it leads the active site
      */
     public record Node(String id, String address, @Nullable String role, boolean leader) {}

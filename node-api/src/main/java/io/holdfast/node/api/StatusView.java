@@ -85,7 +85,6 @@ public record StatusView(
         List<Alarm> alarms,
         @Nullable LinkView link,
         @Nullable List<Waiting> waiting) {
-    /** Copies the lists. */
     public StatusView {
         members = List.copyOf(members);
         stores = List.copyOf(stores);
@@ -97,7 +96,6 @@ public record StatusView(
         waiting = waiting == null ? null : List.copyOf(waiting);
     }
 
-    /** Without a link, and without what jobs wait for. */
     public StatusView(
             List<Need> needs,
             UUID cluster,
@@ -179,18 +177,17 @@ public record StatusView(
      *
      * @param kind as in {@code missed-backup}
      * @param subject what it is about: {@code client db1}, {@code node d1}
-     * @param what is the case, in a sentence without its full stop
+     * @param what the problem, in a sentence without its full stop
      * @param next the command to run next
      * @param reason why the job that it is about has ended, as {@link EndReason#word}; absent without such a job
      */
     public record Need(
             String kind, String subject, String what, String next, @Nullable String reason) {
-        /** A problem that is about no job. */
         public Need(String kind, String subject, String what, String next) {
             this(kind, subject, what, next, null);
         }
 
-        /** All of it in one line. */
+        /** Formats the problem and the suggested command as one line. */
         public String line() {
             return what + ". Next: " + next;
         }
@@ -203,7 +200,7 @@ public record StatusView(
      * @param what they wait for, in words
      */
     public record Waiting(String kind, String what, int jobs) {
-        /** All of it in one sentence, without its full stop. */
+        /** Formats the job count and the cause as a sentence, without a full stop. */
         public String line() {
             return jobs + (jobs == 1 ? " job waits for " : " jobs wait for ") + what;
         }
@@ -212,11 +209,11 @@ public record StatusView(
     /**
      * A security alarm, with its number of occurrences.
      *
-     * @param subject who: {@code client victim}, {@code node d1}
-     * @param kind what, as in {@code wrong-identity}
-     * @param count how many times
-     * @param last when the last time
-     * @param message of the last time
+     * @param subject the offender, such as {@code client db1} or {@code node d1}
+     * @param kind the alarm type, such as {@code wrong-identity}
+     * @param count the number of occurrences
+     * @param last the time of the latest one
+     * @param message the message of the latest one
      */
     public record Alarm(String subject, String kind, long count, Moment last, String message) {}
 
@@ -255,7 +252,7 @@ public record StatusView(
      * @param packBytes bytes in its packs; -1 when unknown
      * @param chunks frames in it; -1 when unknown
      * @param freeBytes of its file system; -1 when unknown
-     * @param streams backups that it takes at once; -1 when unknown
+     * @param streams the maximum number of concurrent backups; -1 when unknown
      * @param inGrid whether it is known to be in its pool's grid; null outside a pool
      * @param tasks of its pool that run on it now; null outside a pool, or when unknown
      * @param bucket where its packs are kept, if not on its disk; null also when its node does not answer
@@ -271,7 +268,6 @@ public record StatusView(
             @Nullable Boolean inGrid,
             @Nullable List<Task> tasks,
             @Nullable Bucket bucket) {
-        /** On a disk. */
         public Store(
                 String site,
                 String endpoint,
@@ -287,14 +283,13 @@ public record StatusView(
                     null);
         }
 
-        /** The same, with its packs in a bucket. */
+        /** Returns a copy with the bucket set. */
         public Store inBucket(Bucket where) {
             return new Store(
                     site, endpoint, reachable, packBytes, chunks, freeBytes, streams, inGrid, tasks,
                     where);
         }
 
-        /** Outside a pool. */
         public Store(
                 String site,
                 String endpoint,
@@ -306,7 +301,6 @@ public record StatusView(
             this(site, endpoint, reachable, packBytes, chunks, freeBytes, streams, null, null);
         }
 
-        /** With unknown streams. */
         public Store(
                 String site,
                 String endpoint,
@@ -317,7 +311,7 @@ public record StatusView(
             this(site, endpoint, reachable, packBytes, chunks, freeBytes, -1);
         }
 
-        /** The same, as a member of a pool. */
+        /** Returns a copy with the pool membership fields set. */
         public Store inPool(boolean isInGrid, @Nullable List<Task> running) {
             return new Store(
                     site, endpoint, reachable, packBytes, chunks, freeBytes, streams, isInGrid,
@@ -332,7 +326,7 @@ public record StatusView(
      * @param waitingBytes in packs that are only on the node's disk so far
      */
     public record Bucket(String location, long waitingBytes) {
-        /** For display. */
+        /** Formats the location and the upload backlog for display. */
         public String words() {
             return location
                     + (waitingBytes == 0 ? "" : ", " + Sizes.of(waitingBytes) + " still to upload");
@@ -340,7 +334,7 @@ public record StatusView(
     }
 
     /**
-     * A pool's task, as far as it runs on one member.
+     * The progress of a pool task on one member.
      *
      * @param kind {@code mark}, {@code sweep}, {@code scrub}, {@code verify} or {@code rebalance}
      * @param done bytes of a scrub or a verification, backups of a rebalancing, chunks of a mark

@@ -29,7 +29,6 @@ public record StorageView(
         long pieces,
         long piecesMissing,
         List<UUID> lost) {
-    /** Copies the list. */
     public StorageView {
         lost = List.copyOf(lost);
     }
@@ -40,8 +39,8 @@ public record StorageView(
      * @param site the store's site
      * @param endpoint where it is dialled
      * @param reachable whether it answers
-     * @param chunks it holds; -1 when it does not answer
-     * @param bytes of them; -1 when it does not answer
+     * @param chunks the number of stored chunks; -1 when it does not answer
+     * @param bytes their total size; -1 when it does not answer
      */
     public record Store(String site, String endpoint, boolean reachable, long chunks, long bytes) {}
 }

@@ -30,7 +30,6 @@ public record SwitchoverView(
         List<IdentifierView> rewritten,
         List<String> resumed,
         List<SuspendedView> suspended) {
-    /** Copies the lists. */
     public SwitchoverView {
         steps = List.copyOf(steps);
         rewritten = List.copyOf(rewritten);
@@ -38,7 +37,6 @@ public record SwitchoverView(
         suspended = List.copyOf(suspended);
     }
 
-    /** The same report, with a later state of the clients. */
     public SwitchoverView withClients(
             List<IdentifierView> rewritten, List<SuspendedView> suspended) {
         return new SwitchoverView(

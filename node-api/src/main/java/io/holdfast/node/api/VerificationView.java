@@ -10,24 +10,23 @@ import org.jspecify.annotations.Nullable;
  * @param stores those that were asked
  */
 public record VerificationView(List<Store> stores) {
-    /** Copies the list. */
     public VerificationView {
         stores = List.copyOf(stores);
     }
 
     /**
-     * One store.
+     * The verification progress of one store.
      *
      * @param site the store's site
-     * @param endpoint where it is served
-     * @param ended whether it has read all
-     * @param chunks read so far
-     * @param bytes of them
-     * @param allBytes that there are to read; 0 when that is not known
-     * @param found damaged or missing chunks that it met
-     * @param left of them, those that are not intact there now
-     * @param pieces data pieces that are not intact there, at most 1,000
-     * @param problem why it does not answer, or ended early; absent when neither is the case
+     * @param endpoint its address
+     * @param ended whether verification has finished
+     * @param chunks the number of chunks read so far
+     * @param bytes their total size
+     * @param allBytes the total bytes to read; 0 if unknown
+     * @param found the number of damaged or missing chunks found
+     * @param left how many of those are still not repaired
+     * @param pieces the damaged backups, at most 1,000
+     * @param problem why the store is unreachable or stopped early; otherwise absent
      */
     public record Store(
             String site,
@@ -40,12 +39,11 @@ public record VerificationView(List<Store> stores) {
             long left,
             List<Piece> pieces,
             @Nullable String problem) {
-        /** Copies the list. */
         public Store {
             pieces = List.copyOf(pieces);
         }
 
-        /** Whether it has read all that it was asked to, and everything is intact there now. */
+        /** Whether verification has finished without errors or unrepaired chunks. */
         public boolean whole() {
             return ended && problem == null && left == 0;
         }

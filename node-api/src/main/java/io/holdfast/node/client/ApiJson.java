@@ -38,12 +38,10 @@ public final class ApiJson {
         }
     }
 
-    /** Reads a value. */
     public static <T> T read(String text, TypeReference<T> type) throws JsonProcessingException {
         return MAPPER.readValue(text, type);
     }
 
-    /** The same for a type that is known only when it runs. */
     public static Object read(String text, Type type) throws JsonProcessingException {
         return MAPPER.readValue(text, MAPPER.constructType(type));
     }

@@ -13,7 +13,7 @@ public interface Identity {
     /** The id of the operator or node that the certificate names. */
     String id();
 
-    /** Whether the holder is an operator. An operator signs changes; a node only sends on what an operator has signed. */
+    /** Whether the holder is an operator. An operator signs changes; a node only forwards what an operator has signed. */
     boolean isOperator();
 
     /** The certificate's key, EC P-256. */

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public final class RehearsalReports {
     private RehearsalReports() {}
 
-    /** The newest {@value OutlookView#MOST_REHEARSALS} of these resources, the newest first. */
+    /** Summarizes the newest {@value OutlookView#MOST_REHEARSALS} reports, newest first. */
     public static List<OutlookView.Rehearsal> inShort(Stream<Resource> reports) {
         return reports.sorted(Comparator.comparing(Resource::name).reversed())
                 .limit(OutlookView.MOST_REHEARSALS)
@@ -24,7 +24,7 @@ public final class RehearsalReports {
                 .toList();
     }
 
-    /** A report that cannot be read proves nothing, and must not hide the others. */
+    /** Summarizes an unreadable report as FAILED rather than throwing, so that the others are still listed. */
     private static OutlookView.Rehearsal rehearsal(Resource resource) {
         return report(resource)
                 .map(r ->

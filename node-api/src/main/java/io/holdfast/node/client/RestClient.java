@@ -67,11 +67,10 @@ public final class RestClient {
     }
 
     /**
-     * A client of the node at {@code node}. With an identity of role {@code operator} it signs what it
-     * changes. With one of role {@code node} it sends on what the current {@link Caller} has signed, as it
-     * came; without such a caller it asks for the node itself.
+     * Creates a client of one node. An operator identity signs its changes. A node identity forwards the current {@link
+     * Caller}'s signed request unchanged, or acts on its own behalf if there is no such caller.
      *
-     * @param pool connects with this identity's certificate, and trusts the cluster's nodes alone
+     * @param pool must present this identity's certificate and trust only the cluster's nodes
      */
     public static RestClient of(HttpClient pool, Identity identity, Endpoint node) {
         return new RestClient(pool, identity, node, Long.MAX_VALUE, "");
@@ -87,7 +86,6 @@ public final class RestClient {
         return new RestClient(http, identity, node, answerBytes, ownersSession);
     }
 
-    /** The node that is asked. */
     public Endpoint node() {
         return node;
     }
@@ -97,7 +95,7 @@ public final class RestClient {
         return as(NodeApi.class);
     }
 
-    /** Returns such a proxy for any interface whose methods have routes. */
+    /** Returns a REST proxy for any interface whose methods have a {@link Route}. */
     public <T> T as(Class<T> api) {
         return api.cast(
                 Proxy.newProxyInstance(
@@ -111,7 +109,7 @@ public final class RestClient {
         if (route == null) {
             return switch (method.getName()) {
                 case "hashCode" -> hashCode();
-                case "equals" -> false; // nobody compares them
+                case "equals" -> false; // proxies are never compared
                 default -> "node at " + node;
             };
         }
@@ -119,7 +117,8 @@ public final class RestClient {
             return health(patience(route));
         }
         RouteCall call = RouteCall.of(route, args == null ? null : args[0]);
-        // A text comes in a list: JSON would have it in quotes, and the server sends it bare.
+        // String results are wrapped in a list, because the server would send a bare string without
+        // JSON quotes.
         boolean text = method.getReturnType() == String.class;
         Type type = text ? TEXTS.getType() : method.getGenericReturnType();
         Object answer =
@@ -151,7 +150,8 @@ public final class RestClient {
     private Object read(String path, Duration timeout, Type type) {
         HttpRequest.Builder request = request(path, timeout).GET();
         if (answerBytes == Long.MAX_VALUE) {
-            // A list of clients shrinks to a fifteenth. A bound would count the packed bytes alone.
+            // Gzip shrinks a client list 15-fold. Skipped under a size limit, which would count
+            // only compressed bytes.
             request.header("Accept-Encoding", GZIP);
         }
         HttpResponse<String> answer = send(request.build(), false);
@@ -188,9 +188,9 @@ public final class RestClient {
     }
 
     /**
-     * Sends a request as a script has written it, signed where it may change something, and gives the answer as it comes.
+     * Sends a raw request, signed if it may change something, and returns the raw response.
      *
-     * @param path begins with {@code /api/v1/}; with its query
+     * @param path begins with {@code /api/v1/} and includes the query
      */
     public HttpResponse<String> relay(String method, String path, byte[] body) {
         boolean write = !method.equals("GET") && !method.equals("HEAD");
@@ -211,7 +211,7 @@ public final class RestClient {
                 : HttpRequest.BodyPublishers.ofByteArray(content);
     }
 
-    /** The operator's signature: a new one, or the one that came; none when a node asks for itself. */
+    /** Signs the request as an operator, or reuses the forwarded signature; empty if a node acts on its own behalf. */
     private Optional<SignedRequest> signed(String method, String path, byte[] content) {
         if (identity.isOperator()) {
             InstantSource clock = InstantSource.system();
@@ -272,7 +272,8 @@ public final class RestClient {
                     "Check that it runs: holdfast status.",
                     e);
         } catch (SSLHandshakeException e) {
-            // Any later TLS error may come after the node has done the request.
+            // Only a handshake failure proves that the request was not executed; later TLS errors
+            // do not.
             throw problem(
                     ApiException.Kind.UNAVAILABLE,
                     "Node "

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The HTTP request for one call of a {@link Route}. Pure.
  *
- * @param method of HTTP
+ * @param method the HTTP method
  * @param path below {@code /api/v1}, with its query
- * @param body of what changes something; null: none
+ * @param body the body of a mutating request, or null
  */
 record RouteCall(String method, String path, @Nullable Object body) {
     private static final Pattern VARIABLE = Pattern.compile("\\{(\\w+)}");
 
-    /** @param argument the only one of the method, or null */
+    /** Builds the request from a route and the API method's only argument, if any. */
     static RouteCall of(Route route, @Nullable Object argument) {
         String[] parts = route.value().split("[ ?]", 3);
         String path =
@@ -44,7 +44,7 @@ record RouteCall(String method, String path, @Nullable Object body) {
         return new RouteCall(parts[0], path + query, isBody ? argument : null);
     }
 
-    /** Of a record its field, of anything else itself. */
+    /** Returns the named component if the argument is a record, otherwise the argument itself. */
     private static @Nullable Object value(@Nullable Object argument, String name) {
         if (!(argument instanceof Record)) {
             return argument;

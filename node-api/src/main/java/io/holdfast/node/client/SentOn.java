@@ -8,17 +8,17 @@ public final class SentOn {
 
     private boolean answered;
 
-    /** Watches a call. */
+    /** Runs the call while tracking whether it is forwarded and answered. */
     public <T> T during(Supplier<T> call) {
         return ScopedValue.where(CURRENT, this).call(call::get);
     }
 
-    /** Whether another node has answered it, with a result or an error. */
+    /** Whether another node responded to the forwarded call, with a result or an error. */
     public boolean wasAnswered() {
         return answered;
     }
 
-    /** Tells whoever watches that another node has answered. */
+    /** Records in the current thread's tracker, if any, that another node has responded. */
     public static void answered() {
         if (CURRENT.isBound()) {
             CURRENT.get().answered = true;

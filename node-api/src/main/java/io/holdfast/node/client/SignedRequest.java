@@ -100,7 +100,7 @@ public final class SignedRequest implements Caller.Signed {
     }
 
     /**
-     * Reads a request that came; nothing is verified yet.
+     * Parses an incoming request without verifying its signature.
      *
      * @param header gives a header's value, or null
      * @return empty when it has no signature
@@ -146,7 +146,7 @@ public final class SignedRequest implements Caller.Signed {
                 return id;
             }
         } catch (IllegalArgumentException e) {
-            // Said below.
+            // Reported below.
         }
         throw new FormatException(OPERATION, text, 0, "a UUID of version 7 in lower case");
     }
@@ -213,18 +213,18 @@ public final class SignedRequest implements Caller.Signed {
         }
     }
 
-    /** The text that was signed, if that was for this cluster. */
+    /** Returns the text that the signature must cover to be valid for this cluster. */
     public String text(UUID cluster) {
         return new String(
                 text(cluster, method, path, body, time, operation), StandardCharsets.UTF_8);
     }
 
-    /** What it asks for, whenever it was signed: equal for a repetition. */
+    /** Returns the method, path and body hash, which stay the same when a request is retried. */
     public String content() {
         return method + " " + path + " " + sha256(body);
     }
 
-    /** The headers that carry it. */
+    /** Returns the HTTP headers for the time, operation id, signature and certificates. */
     public Map<String, String> headers() {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put(TIME, time.toString());
@@ -251,12 +251,12 @@ public final class SignedRequest implements Caller.Signed {
         return method;
     }
 
-    /** With its query. */
+    /** Returns the path, including the query string. */
     public String path() {
         return path;
     }
 
-    /** Not to be changed. */
+    /** Returns the internal array, which callers must not modify. */
     public byte[] body() {
         return body;
     }
@@ -265,12 +265,11 @@ public final class SignedRequest implements Caller.Signed {
         return time;
     }
 
-    /** The operator's first. */
+    /** Returns the certificate chain, starting with the operator's certificate. */
     public List<X509Certificate> chain() {
         return chain;
     }
 
-    /** A description for logs. */
     @Override
     public String toString() {
         return method + " " + path + ", operation " + operation;
