@@ -33,23 +33,20 @@ public final class MbrNodeBootstrap {
 
     private final Predicate<String> canBind;
 
-    /** With the addresses of this machine. */
     public MbrNodeBootstrap() {
         this(MbrNodeBootstrap::canBind);
     }
 
-    /** With a test of whether a host is this machine. */
     MbrNodeBootstrap(Predicate<String> canBind) {
         this.canBind = canBind;
     }
 
     /**
-     * The configuration of the node that this machine is.
+     * Loads the configuration of the node whose address this machine has.
      *
      * @param file the MBR
-     * @param config the node's {@code node.yml}, where it is not found beside the MBR
-     * @throws IOException when the MBR cannot be read (with the position), or no node of it is found
-     *     here: which addresses there are, and what to do next
+     * @param config the node's {@code node.yml}, if it is not beside the MBR
+     * @throws IOException if the MBR is unreadable or lists no node on this machine
      * @throws ConfigException with every problem of the configuration
      */
     public NodeConfig load(Path file, Optional<Path> config) throws IOException, ConfigException {
@@ -70,7 +67,7 @@ public final class MbrNodeBootstrap {
         return found;
     }
 
-    /** What a file says, whoever has signed it. @throws IOException when it is no MBR */
+    /** Reads an MBR file without checking its signature. */
     public static Mbr read(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.isRegularFile(file)) {
@@ -169,14 +166,13 @@ public final class MbrNodeBootstrap {
                 .toList();
     }
 
-    /** Nodes with their hosts, for a message. */
     public static String shown(List<NodeAddress> nodes) {
         return nodes.stream()
                 .map(n -> n.id() + " (" + n.host() + ")")
                 .collect(Collectors.joining(", "));
     }
 
-    /** Whether an address is this machine's: a socket at any free port can be bound to it. */
+    /** Whether the address belongs to this machine, tested by binding an ephemeral port. */
     public static boolean canBind(String host) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(new InetSocketAddress(host, 0));

@@ -38,7 +38,7 @@ import java.util.TreeSet;
  *   catalog: 9873                # with role catalog-server; ? 9873
  *   storage: 6543                # with role storage: its media agent; ? 3456
  * devices: [127.10.11.45]        # with role storage: the IP addresses it owns as backup media
- * streams: 100                   # ? with role storage: backups that it takes at once; by its heap and cores
+ * streams: 100                   # ? with role storage: maximum concurrent backups; derived from heap and cores
  * catalog:                       # with role catalog-server
  *   name: main                   # of its catalog resource
  *   database: sqlite             # ? sqlite (a file below data), or mariadb
@@ -49,16 +49,16 @@ import java.util.TreeSet;
  *   electionMinMillis: 500       # ? 500
  *   electionMaxMillis: 1000      # ? 1000
  * replication:                   # ?
- *   degradeSeconds: 10           # ? silence of the other site after which acknowledgements go on alone
- *   stableSeconds: 2             # ? how long it must be caught up before it counts again
- * collection:                    # ? of garbage
+ *   degradeSeconds: 10           # ? how long the other site may be silent before writes stop waiting for it
+ *   stableSeconds: 2             # ? how long it must be in sync before writes wait for it again
+ * collection:                    # ? garbage collection
  *   graceSeconds: 86400          # ? between the two marks that a chunk needs before it is deleted
- *   everySeconds: 21600          # ? how often retention is looked at and stores are marked
- *   undeleteSeconds: 604800      # ? how long what an operator ends can be taken back; 0: not at all
- *   sessionSeconds: 1800         # ? after which a session that nobody uses ends; until then it keeps what it may use
+ *   everySeconds: 21600          # ? how often retention is applied and stores are marked
+ *   undeleteSeconds: 604800      # ? how long a manual expiry can be undone; 0 disables that
+ *   sessionSeconds: 1800         # ? idle timeout of a storage session, which pins its chunks until then
  * certificates:                  # ? of agents
  *   agentSeconds: 7776000        # ? their life, 90 days; renewed when two thirds are over
- *   everySeconds: 3600           # ? how often each agent is asked for its own
+ *   everySeconds: 3600           # ? how often each agent's certificate is checked
  * }</pre>
  *
  * @param file where it was read from
@@ -74,12 +74,12 @@ import java.util.TreeSet;
  * @param seed resources that the very first leader loads
  * @param listen where it listens
  * @param devices IP addresses that its storage owns as backup media
- * @param streams backups that its storage takes at once; empty for as many as the hardware takes
+ * @param streams the maximum number of concurrent backups; empty to derive it from the hardware
  * @param catalog its catalog; with role {@code catalog-server}
  * @param raft timeouts
- * @param replication when the other site counts
- * @param collection of garbage
- * @param certificates of agents
+ * @param replication when writes wait for the other site
+ * @param collection garbage collection settings
+ * @param certificates settings for agent certificates
  */
 public record NodeConfig(
         Path file,
@@ -113,14 +113,12 @@ public record NodeConfig(
     /** Votes and stores no backup. */
     public static final String WITNESS = "witness";
 
-    /** The default port of a storage service. */
     public static final int STORAGE_PORT = 3456;
 
     /** Every role, sorted. */
     public static final List<String> ROLES =
             List.of(BACKUP_SERVER, CATALOG_SERVER, STORAGE, WITNESS);
 
-    /** Copies the sets, sorted. */
     public NodeConfig {
         roles = sorted(roles);
         devices = sorted(devices);
@@ -142,7 +140,6 @@ public record NodeConfig(
      */
     public record Listen(
             String host, int rest, int raft, int site, OptionalInt catalog, OptionalInt storage) {
-        /** An endpoint at this host. */
         public Endpoint at(int port) {
             return Endpoint.of(host, port);
         }
@@ -169,35 +166,33 @@ public record NodeConfig(
     public record Raft(Duration electionMin, Duration electionMax) {}
 
     /**
-     * When the other site counts.
+     * Controls when writes wait for the other site.
      *
-     * @param degrade silence after which acknowledgements go on without it
-     * @param stable how long it must be caught up before it counts again
+     * @param degradeAfter how long it may be silent before writes are acknowledged without it
+     * @param stableFor how long it must be in sync before writes wait for it again
      */
     public record Replication(Duration degrade, Duration stable) {}
 
     /**
-     * The collection of garbage.
+     * Garbage collection settings.
      *
-     * @param grace of this node's store, between the two marks that a chunk needs before it is deleted
-     * @param every how often, while it leads, retention is looked at and stores are marked
-     * @param undelete how long, while it leads, what an operator ends can be taken back: pieces, holds, what a
-     *     changed policy keeps no more, a site that was declared lost
-     * @param sessionIdle after which a session with this node's store that nobody uses ends: one of a
-     *     process that was killed keeps what it may use until then
+     * @param grace the time between the two marks that a chunk in this node's store needs before it is deleted
+     * @param interval how often this node, as leader, applies retention and marks stores
+     * @param undelete how long this node, as leader, lets an operator undo an expiry, a hold release, a shortened policy or
+     *     declaring a site lost
+     * @param sessionIdle the idle timeout of storage sessions; a killed process's session pins its chunks until then
      */
     public record Collection(
             Duration grace, Duration every, Duration undelete, Duration sessionIdle) {}
 
     /**
-     * Certificates of agents.
+     * Settings for agent certificates.
      *
-     * @param life of one; renewed when two thirds are over
-     * @param every how often each agent is asked for its own
+     * @param validity a certificate's lifetime; it is renewed after two thirds of it
+     * @param checkInterval how often each agent's certificate is checked
      */
     public record Certificates(Duration life, Duration every) {}
 
-    /** Whether the node has this role. */
     public boolean is(String role) {
         return roles.contains(role);
     }
@@ -222,7 +217,7 @@ public record NodeConfig(
         return NodeConfigReader.read(file.toAbsolutePath().normalize(), Optional.empty());
     }
 
-    /** As {@link #load(Path)}, with another copy of the MBR than the one it names, if it names one. */
+    /** Like {@link #load(Path)}, but overrides the configured MBR file. */
     static NodeConfig load(Path file, Path mbr) throws IOException, ConfigException {
         return NodeConfigReader.read(file.toAbsolutePath().normalize(), Optional.of(mbr));
     }

@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Reads {@code node.yml} by composing its nodes, never constructing objects, so lines are known. */
+/** Reads {@code node.yml} from its YAML node tree instead of binding objects, so that errors have line numbers. */
 final class NodeConfigReader {
     /** Enough for any node; the parser's memory grows with the square of a long scalar. */
     private static final long MAX_BYTES = 64 << 10;
@@ -51,7 +51,7 @@ final class NodeConfigReader {
     /**
      * Reads a configuration.
      *
-     * @param mbr used instead of the one that it names
+     * @param mbr overrides the configured MBR file
      */
     static NodeConfig read(Path file, Optional<Path> mbr) throws IOException, ConfigException {
         if (Files.size(file) > MAX_BYTES) {

@@ -11,7 +11,7 @@ public final class NodeStartHint {
 
     private NodeStartHint() {}
 
-    /** The unit where this program is an installed one beside systemd; else the server in the foreground. */
+    /** Returns the systemctl command on a packaged installation with systemd, otherwise the foreground command. */
     public static String command(String node) {
         return INSTALLED
                 ? "systemctl start holdfast-server@" + node

@@ -22,22 +22,20 @@ public final class NodeStoreBinding {
     private final Path folder;
     private final Path file;
 
-    /** Of this node; nothing is read or written yet. */
     public NodeStoreBinding(NodeConfig config) {
         this.config = config;
         this.folder = config.data().resolve("store");
         this.file = config.data().resolve("store-incarnation");
     }
 
-    /** Where the store is. */
     public Path folder() {
         return folder;
     }
 
     /**
-     * Goes on only where the store that belongs here is, or none was ever made.
+     * Checks that the bound store is present, unless none was ever created. Changes nothing.
      *
-     * @throws ConfigException when it is not there; nothing was changed
+     * @throws ConfigException if the store is missing or a different one is there
      */
     public void requirePresent() throws IOException, ConfigException {
         LegacyStoreDetector.refuse(folder);
@@ -67,10 +65,10 @@ public final class NodeStoreBinding {
     }
 
     /**
-     * Gives up a store that is lost: the next start begins a new one, or takes the one that is there.
-     * Does nothing when another store has taken its place already, so it may be repeated.
+     * Unbinds a lost store, so that the next start creates a new one or adopts the one present. Does nothing if another store
+     * is already bound.
      *
-     * @throws ConfigException when the store is not lost
+     * @throws ConfigException if the store is still present
      */
     public void giveUp(UUID lost) throws IOException, ConfigException {
         if (!incarnation().equals(Optional.of(lost))) {
@@ -88,7 +86,7 @@ public final class NodeStoreBinding {
         DurableFile.syncParent(file);
     }
 
-    /** The store that was opened belongs here from now on. Durable when this returns. */
+    /** Durably binds the node to this store. */
     public void remember(UUID incarnation) throws IOException, ConfigException {
         if (!incarnation().equals(Optional.of(incarnation))) {
             DurableFile.write(file, (incarnation + "\n").getBytes(StandardCharsets.US_ASCII));

@@ -14,7 +14,7 @@ public final class NodeYamlEditor {
 
     private NodeYamlEditor() {}
 
-    /** The sections that name no file and no address, and so hold on any machine; empty text when it has none. */
+    /** Returns the sections that contain no paths or addresses, and so are valid on any machine. */
     public static String settings(String yaml) {
         return SETTINGS.stream()
                 .flatMap(name -> section(name).matcher(yaml + "\n").results())
@@ -22,7 +22,6 @@ public final class NodeYamlEditor {
                 .collect(Collectors.joining());
     }
 
-    /** The same text with another catalog. */
     public static String withCatalog(String yaml, NodeConfig.Catalog catalog) {
         String database =
                 catalog.mariaDb()
@@ -45,7 +44,7 @@ public final class NodeYamlEditor {
                                         + "\n"));
     }
 
-    /** The text of a node that has these roles and no catalog, with the role and an embedded catalog at a port. */
+    /** Adds the catalog-server role and an embedded catalog to a node that has neither. */
     public static String serving(String yaml, Set<String> roles, String catalog, int port) {
         String all =
                 NodeConfig.ROLES.stream()
@@ -61,7 +60,7 @@ public final class NodeYamlEditor {
                 listening + "catalog:\n", new NodeConfig.Catalog(catalog, Optional.empty()));
     }
 
-    /** The same text with another host at which the node listens; unchanged unless that is on a line of its own. */
+    /** Replaces {@code listen.host}. Has no effect unless that key is on a line of its own. */
     public static String withHost(String yaml, String host) {
         return section("listen")
                 .matcher(yaml.endsWith("\n") ? yaml : yaml + "\n")
@@ -73,7 +72,6 @@ public final class NodeYamlEditor {
                                                 "$1 " + Matcher.quoteReplacement(quoted(host)))));
     }
 
-    /** The same text with other devices. */
     public static String withDevices(String yaml, List<String> devices) {
         return section("devices")
                 .matcher(yaml)
@@ -84,12 +82,12 @@ public final class NodeYamlEditor {
                                         .collect(Collectors.joining(", ", "devices: [", "]\n"))));
     }
 
-    /** The same text with another port at which its catalog listens, where it names one. */
+    /** Replaces {@code listen.catalog}, if it is set. */
     public static String withCatalogPort(String yaml, int port) {
         return yaml.replaceFirst("(?m)^( +catalog:) [0-9]+", "$1 " + port);
     }
 
-    /** A key at the margin, and the indented lines below it, with comments and empty lines between them. */
+    /** Matches a top-level key and its indented lines, including comments and blank lines between them. */
     private static Pattern section(String name) {
         return Pattern.compile("(?md)^" + name + ":.*\n(?:(?:#.*\n|\r?\n)*+ .*\n)*+");
     }

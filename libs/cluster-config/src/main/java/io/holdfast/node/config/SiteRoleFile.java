@@ -27,8 +27,8 @@ import java.util.regex.Pattern;
  *
  * @param role {@code ACTIVE}, {@code STANDBY}, {@code FENCED}, {@code RECONCILING}, ...: the name of
  *     a state of mode-switch's SiteStateMachine
- * @param epoch newest epoch that went with it
- * @param lineage Raft group that went with it
+ * @param epoch the newest epoch when the role was saved
+ * @param lineage the Raft group when the role was saved
  */
 public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
     private static final Pattern LINE =
@@ -38,7 +38,6 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
     private static final String EXPECTED =
             "{\"role\":\"ACTIVE\",\"epoch\":\"1.local\",\"lineage\":\"UUID\"} and a line sha256:HEX";
 
-    /** Checks the role's form. */
     public SiteRoleFile {
         if (!role.matches("[A-Z_]{1,40}")) {
             throw new FormatException("role", role, 0, "capital letters, for example ACTIVE");
@@ -50,7 +49,7 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
      *
      * @return empty only when there is no such file
      * @throws IOException when it cannot be read
-     * @throws FormatException when it is not complete and unchanged as it was written
+     * @throws FormatException when it is truncated or modified
      */
     public static Optional<SiteRoleFile> read(Path file) throws IOException {
         if (Files.notExists(file)) {
@@ -77,10 +76,7 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
                         line.group(1), Epoch.parse(line.group(2)), UUID.fromString(line.group(3))));
     }
 
-    /**
-     * Writes a role file so that after a power loss either the old or the new one stands. Durable
-     * when this returns.
-     */
+    /** Writes the file atomically and durably. */
     public void write(Path file) throws IOException {
         Files.createDirectories(file.toAbsolutePath().resolveSibling("").normalize());
         byte[] bytes =

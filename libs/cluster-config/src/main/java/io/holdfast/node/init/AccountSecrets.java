@@ -12,9 +12,9 @@ import java.util.Optional;
 /**
  * The secrets of a {@link UserAccount}.
  *
- * @param key of the account's certificate
- * @param shares of dedup domains, with which clients are added
- * @param factor of which the codes of the second factor are made; empty without one
+ * @param key the private key of the account's certificate
+ * @param enrolmentKeys the dedup domains' keys for adding clients
+ * @param secondFactor the secret from which one-time codes are derived, if any
  */
 public record AccountSecrets(PrivateKey key, EscrowedFiles shares, Optional<SealingKey> factor) {
     static AccountSecrets parse(String text) {
@@ -34,25 +34,23 @@ public record AccountSecrets(PrivateKey key, EscrowedFiles shares, Optional<Seal
                 .print();
     }
 
-    /** The same with another second factor, or none. */
     public AccountSecrets with(Optional<SealingKey> other) {
         return new AccountSecrets(key, shares, other);
     }
 
-    /** With the shares in the identity folder of the operator who makes it. */
+    /** Creates secrets that include the enrolment keys in the creating operator's identity folder. */
     public static AccountSecrets of(PrivateKey key, Path identity) throws IOException {
         return new AccountSecrets(
                 key, new EscrowedFiles(Map.of()).withShares(identity), Optional.empty());
     }
 
-    /** The same for an account that will never add a client. */
     public AccountSecrets withoutShares() {
         return new AccountSecrets(key, new EscrowedFiles(Map.of()), factor);
     }
 
-    /** Never a secret. */
+    /** Omits the secrets, so that they are never logged. */
     @Override
     public String toString() {
-        return "Wallet";
+        return "AccountSecrets";
     }
 }

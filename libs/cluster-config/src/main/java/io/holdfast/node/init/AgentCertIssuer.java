@@ -27,10 +27,10 @@ import java.util.UUID;
  * only until {@code node revoke}. Thread-safe.
  */
 public final class AgentCertIssuer {
-    /** The id of the agent with which a renewed issuer is tried. Its key never leaves the process. */
+    /** The id of the dummy agent used to test a renewed issuer. Its key never leaves the process. */
     public static final String PROBE = "probe";
 
-    /** The longest that the import of one backup may take. */
+    /** Bounds how long the import of one backup may take. */
     private static final Duration IMPORT_LIFE = Duration.ofDays(7);
 
     private final Path folder;
@@ -51,7 +51,7 @@ public final class AgentCertIssuer {
     /**
      * Loads {@code ca.pem}, {@code cert.pem} and {@code key.pem}.
      *
-     * @param life of certificates
+     * @param validity the lifetime of issued certificates
      */
     public static AgentCertIssuer load(
             Path folder, Duration life, InstantSource clock, SecureRandom random)
@@ -59,16 +59,16 @@ public final class AgentCertIssuer {
         return new AgentCertIssuer(folder, life, clock, random);
     }
 
-    /** Its own certificate, then those above it. */
+    /** Returns the issuer's certificate, followed by its parents. */
     public List<X509Certificate> chain() {
         return authority.chain();
     }
 
     /**
-     * Certifies the recorded key of a client's agent. Each certificate of a key begins when that was enrolled:
-     * what revokes one revokes all, also those of a node that had not heard of it.
+     * Certifies the recorded key of a client's agent. All certificates of a key start at its enrolment, so one revocation
+     * covers them all, even those issued by a node unaware of it.
      *
-     * @throws ApiException REFUSED when the cluster state has none, or it was revoked since
+     * @throws ApiException REFUSED if no key is recorded, or it was revoked
      */
     public List<X509Certificate> issue(Resource client, Site site, RevocationLookup revocations) {
         AgentPublicKey recorded =
@@ -118,10 +118,10 @@ public final class AgentCertIssuer {
     }
 
     /**
-     * Takes its own certificate, renewed, durably.
+     * Durably installs the issuer's renewed certificate chain.
      *
-     * @param judge a peer that has to accept what this certifies then
-     * @throws CertificateException when it would not, or the certificate is of another key; nothing changed
+     * @param verifier a peer that must accept a test certificate issued with the new chain
+     * @throws CertificateException if it does not, or the chain is for another key; nothing is changed
      */
     public synchronized void renew(List<X509Certificate> chain, TlsMaterial judge)
             throws CertificateException, IOException {

@@ -33,11 +33,6 @@ public final class AgentFolderCreator {
     private final X509Certificate root;
     private final SecureRandom random;
 
-    /**
-     * Below a cluster's folder.
-     *
-     * @param root the cluster's root certificate
-     */
     public AgentFolderCreator(Path cluster, X509Certificate root, SecureRandom random) {
         this.cluster = cluster;
         this.root = root;
@@ -47,7 +42,7 @@ public final class AgentFolderCreator {
     /** Certifies the key that the cluster state has for a client's agent at a site. */
     @FunctionalInterface
     public interface Certifier {
-        /** The agent's certificate, then its issuers'. */
+        /** Returns the agent's certificate chain, leaf first. */
         List<X509Certificate> certify(UUID client, Site site);
     }
 
@@ -58,11 +53,10 @@ public final class AgentFolderCreator {
     }
 
     /**
-     * First step: makes the folders, each with a new key and {@code agent.json}.
+     * Step 1: creates the folders, each with a new key and {@code agent.json}.
      *
-     * @param id of the client's resource
-     * @param nodes where they let agents dial in, which only a roaming client's does
-     * @throws IOException when a folder cannot be written; nothing is left
+     * @param nodes the nodes' dial-in endpoints, used only for a roaming client
+     * @throws IOException if a folder cannot be written; all are removed again
      */
     public Agents begin(UUID id, ClientResource client, List<Endpoint> nodes) throws IOException {
         Agents agents = new Agents(id);
@@ -82,7 +76,7 @@ public final class AgentFolderCreator {
         }
     }
 
-    /** The agents of one client while they are enrolled. For one thread. */
+    /** The agents of one client during enrolment. Not thread-safe. */
     public final class Agents {
         private final UUID client;
         private final List<Agent> all = new ArrayList<>();
@@ -109,12 +103,11 @@ public final class AgentFolderCreator {
                             servers));
         }
 
-        /** The folders. */
         public List<Path> folders() {
             return all.stream().map(Agent::folder).toList();
         }
 
-        /** Second step: gives all of its agents the keys that the client's backups are sealed with. */
+        /** Step 2: saves the client's backup encryption keys in each agent's folder. */
         public void seal(ClientKeys made) throws IOException {
             keys = made;
             for (Agent agent : all) {
@@ -123,9 +116,9 @@ public final class AgentFolderCreator {
         }
 
         /**
-         * The client's resource with the public keys of these agents.
+         * Adds the agents' public keys and the escrowed client secret to the client's resource.
          *
-         * @param since when they are enrolled: after what was revoked before
+         * @param since the enrolment time, which must be later than any revocation
          */
         public Resource recorded(Resource resource, Instant since) {
             Resource next =
@@ -142,14 +135,14 @@ public final class AgentFolderCreator {
             return next;
         }
 
-        /** What {@link #certify} is going to ask for. */
+        /** Returns the requests that {@link #certify} will make. */
         public List<CertificateApi.AgentToCertify> toCertify() {
             return all.stream()
                     .map(agent -> new CertificateApi.AgentToCertify(client, agent.site().word()))
                     .toList();
         }
 
-        /** Third step, once the cluster state has the keys: writes the certificates. */
+        /** Step 3, once the cluster state has the keys: writes the certificates. */
         public void certify(Certifier certifier) throws IOException {
             for (Agent agent : all) {
                 new MemberCredentials(
@@ -160,7 +153,6 @@ public final class AgentFolderCreator {
             }
         }
 
-        /** Removes the folders again: the client was refused. */
         public void undo() throws IOException {
             for (Agent agent : all) {
                 ClusterFolderLayout.delete(agent.folder());

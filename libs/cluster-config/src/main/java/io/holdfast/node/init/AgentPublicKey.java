@@ -19,19 +19,18 @@ import java.util.stream.Stream;
  * The public key of a client's agent at one site, from the optional field {@code agentKey.local} or {@code agentKey.dr} of the
  * client resource. This key identifies the agent; no other is ever certified for it.
  *
- * @param since when it was enrolled; a revocation from then on ends it
+ * @param since when it was enrolled; a revocation at or after that time invalidates it
  * @param key EC P-256
  */
 public record AgentPublicKey(Instant since, PublicKey key) {
-    /** The name of the free field. */
     public static String field(Site site) {
         return "agentKey." + site.word();
     }
 
     /**
-     * Reads it.
+     * Reads the agent's key from a client resource.
      *
-     * @throws FormatException naming the client when the field is no key
+     * @throws FormatException if the field is malformed
      */
     public static Optional<AgentPublicKey> of(Resource client, Site site) {
         String text = client.optional().get(field(site));
@@ -71,14 +70,13 @@ public record AgentPublicKey(Instant since, PublicKey key) {
                 .toList();
     }
 
-    /** Whether a revocation until that time has ended the keys of all agents of a client, and none has joined since. */
+    /** Whether none of the client's agents was enrolled after the revocation. */
     public static boolean areEnded(Resource client, Instant revokedUntil) {
         return Stream.of(Site.values())
                 .flatMap(site -> of(client, site).stream())
                 .noneMatch(key -> key.since().isAfter(revokedUntil));
     }
 
-    /** The field's value. */
     public String print() {
         return since + " " + Base64.getEncoder().encodeToString(key.getEncoded());
     }

@@ -33,9 +33,9 @@ public final class AlertSecretCipher {
     private AlertSecretCipher() {}
 
     /**
-     * Where a webhook is.
+     * A webhook's URL and credentials.
      *
-     * @param authorization the value of that header, if it wants one
+     * @param authorization the value of the Authorization header, if one is needed
      */
     public record Hook(URI url, Optional<String> authorization) {
         private static final Pattern WITH_LOGIN = Pattern.compile("(https?://)([^/?#]*)@(.*)");
@@ -72,7 +72,7 @@ public final class AlertSecretCipher {
                     return new Hook(url, lines.stream().skip(1).findFirst());
                 }
             } catch (URISyntaxException e) {
-                // Its message has the secret in it.
+                // Dropped, because the exception's message contains the secret.
             }
             throw new FormatException(
                     "secret of a webhook",
@@ -95,7 +95,7 @@ public final class AlertSecretCipher {
             return url + authorization.map(value -> "\n" + value).orElse("");
         }
 
-        /** Host and port, which are no secret. */
+        /** Returns only host and port; the rest of the URL is secret. */
         @Override
         public String toString() {
             return url.getRawAuthority();
@@ -103,10 +103,10 @@ public final class AlertSecretCipher {
     }
 
     /**
-     * The alert with a secret for these nodes, and for no others.
+     * Returns the alert with the secret encrypted for exactly these nodes.
      *
-     * @param nodes the keys of their certificates, by id
-     * @throws FormatException when it is no secret for such an alert
+     * @param keysByNode the public keys of the nodes' certificates
+     * @throws FormatException if the secret is invalid for this kind of alert
      */
     public static Resource seal(
             Resource alert, String secret, Map<String, PublicKey> nodes, SecureRandom random) {
@@ -143,14 +143,14 @@ public final class AlertSecretCipher {
                 free);
     }
 
-    /** Whether it needs a secret, and no node has one for where it sends now. */
+    /** Whether the alert needs a secret and has none for its current destination. */
     public static boolean isMissing(Resource alert) {
         return AlertResource.of(alert).needsSecret()
                 && alert.optional().keySet().stream()
                         .noneMatch(key -> key.startsWith(field(alert)));
     }
 
-    /** The secret; empty when none was sealed for this node, this key and this destination. */
+    /** Decrypts the secret; empty if none was encrypted for this node, key and destination. */
     public static Optional<String> open(Resource alert, String node, PrivateKey key) {
         try {
             byte[] slot =
@@ -165,7 +165,6 @@ public final class AlertSecretCipher {
         }
     }
 
-    /** The command that gives an alert its secret. */
     public static String advice(String alert) {
         return "holdfast alert set " + alert + " --secret-file FILE";
     }

@@ -18,7 +18,7 @@ import java.util.UUID;
 /**
  * Moves a client from a retired dedup domain to its successor, with a new secret of its own.
  *
- * @param domains all of the cluster's, opened
+ * @param domains the decrypted keys of all dedup domains
  * @param administrator who signs the moves
  */
 public record ClientRotation(

@@ -45,7 +45,7 @@ import java.util.stream.Collectors;
  * need before the first start. Each {@code nodes/<id>} may be moved to its machine as it is.
  *
  * <pre>
- * DIR/root                              root authority, sealed under the passphrase; take it away
+ * DIR/root                              root authority, sealed under the passphrase; store it offline
  * DIR/ca                                issuer of nodes, storages, operators; sealed under the passphrase
  * DIR/mbr.json                          Master Backup Record, signed with the cluster's key
  * DIR/resources.json                    what the first leader loads
@@ -57,16 +57,14 @@ import java.util.stream.Collectors;
  * </pre>
  */
 public final class ClusterFolderCreator {
-    /** Name of the seed's dedup domain key. */
+    /** The name of the domain key that every new cluster starts with. */
     public static final String DOMAIN_KEY = "main-key";
 
-    /** Name of the seed's group. */
     public static final String GROUP = "standard";
 
-    /** For how long certificates of all but agents are valid. */
+    /** The lifetime of node, storage and operator certificates. */
     public static final Duration MEMBER_VALIDITY = Duration.ofDays(2 * 365);
 
-    /** For how long the link of the first user works. */
     public static final Duration FIRST_LINK = Duration.ofHours(24);
 
     private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(10 * 365);
@@ -77,7 +75,6 @@ public final class ClusterFolderCreator {
     private final SecureRandom random;
     private Optional<AccountToken> firstUser = Optional.empty();
 
-    /** With the clock for validity and ids, and the source of every key. */
     public ClusterFolderCreator(InstantSource clock, SecureRandom random) {
         this.clock = clock;
         this.random = random;
@@ -95,13 +92,12 @@ public final class ClusterFolderCreator {
     }
 
     /**
-     * Writes the folder. What is in it afterwards is complete; after an exception it is gone again.
+     * Writes the whole cluster folder, and deletes it again on failure.
      *
-     * @param folder must not exist or be empty
-     * @param operator name in the operator's certificate
-     * @param passphrase opens the domain key; not kept, not wiped
+     * @param folder must be absent or empty
+     * @param operator the name in the operator's certificate
+     * @param passphrase protects the keys; neither retained nor wiped
      * @return the MBR that was written
-     * @throws IOException when the folder is not empty, or a file cannot be written
      */
     public Mbr create(Path folder, ClusterPlan plan, String operator, char[] passphrase)
             throws IOException {

@@ -24,17 +24,16 @@ public final class ClusterFolderLayout {
 
     private ClusterFolderLayout() {}
 
-    /** The root authority, sealed under the passphrase; to be taken away. */
+    /** Returns the folder of the passphrase-protected root CA, which should be moved offline. */
     public static Path rootAuthority(Path cluster) {
         return cluster.resolve("root");
     }
 
-    /** The issuer of members, sealed under the passphrase. */
+    /** Returns the folder of the passphrase-protected CA that certifies nodes and operators. */
     public static Path members(Path cluster) {
         return cluster.resolve("ca");
     }
 
-    /** The folder of a node, as {@code init} made it. */
     public static Path node(Path cluster, String node) {
         return cluster.resolve("nodes").resolve(node);
     }
@@ -44,12 +43,11 @@ public final class ClusterFolderLayout {
         return cluster.resolve("agents/" + name);
     }
 
-    /** The operator's context. */
     public static Path context(Path cluster) {
         return cluster.resolve("operator/context.json");
     }
 
-    /** Makes a folder that only its owner may enter. */
+    /** Creates a folder that only its owner can access. */
     static void folder(Path folder) throws IOException {
         Files.createDirectories(
                 folder,
@@ -69,7 +67,7 @@ public final class ClusterFolderLayout {
         }
     }
 
-    /** Whether something lies in a folder, beside the empty {@code lost+found} of a new disk. */
+    /** Whether the path is a file or a non-empty folder, ignoring the empty {@code lost+found} of a new disk. */
     public static boolean isOccupied(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return false;
@@ -87,7 +85,6 @@ public final class ClusterFolderLayout {
         }
     }
 
-    /** Deletes a folder that this run has made. */
     public static void delete(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return;
@@ -132,7 +129,7 @@ public final class ClusterFolderLayout {
         }
     }
 
-    /** A public key in PEM: Ed25519 or EC. */
+    /** Reads an Ed25519 or EC public key from a PEM file. */
     public static PublicKey publicKey(Path file) throws IOException {
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         String body = text.replaceAll("-----[A-Z ]+-----", "").replaceAll("\\s", "");
@@ -140,7 +137,7 @@ public final class ClusterFolderLayout {
             try {
                 return DerValidator.publicKey(algorithm, Base64.getDecoder().decode(body));
             } catch (GeneralSecurityException | IllegalArgumentException e) {
-                // It may be of the next kind.
+                // Try the next algorithm.
             }
         }
         throw new IOException(

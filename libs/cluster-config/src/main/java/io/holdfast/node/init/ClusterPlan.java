@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * The plan of the cluster that {@code init} will create: names, hosts and ports. The first node of a site serves its catalog and
  * its storage; the others keep MBR and resource DB.
  *
- * @param name what people call the cluster
+ * @param name the cluster's display name
  * @param profile {@code p2-small}: one node a site; {@code p2}: three; {@code p3-small} and {@code p3}:
  *     one and two, and a witness at a third place; {@code one-site}: one or three, and no DR site yet
  * @param local hosts of the local site, in order
@@ -41,20 +41,16 @@ public record ClusterPlan(
         String drDevice,
         String cron,
         Optional<String> witness) {
-    /** Nodes of a site by profile. */
     private static final Map<String, Integer> NODES =
             Map.of("p2-small", 1, "p2", 3, "p3-small", 1, "p3", 2);
 
-    /** REST, Raft, site and catalog ports of every node. */
     public static final int REST = 8443;
 
     static final int RAFT = 9871;
     static final int SITE = 9872;
 
-    /** Where a node serves its catalog. */
     public static final int CATALOG = 9873;
 
-    /** Checks profile, counts and that no host stands twice. */
     public ClusterPlan {
         local = List.copyOf(local);
         dr = List.copyOf(dr);
@@ -91,7 +87,6 @@ public record ClusterPlan(
         }
     }
 
-    /** Whether a profile has a witness. */
     public static boolean isP3(String profile) {
         return profile.equals("p3") || profile.equals("p3-small");
     }
@@ -106,7 +101,7 @@ public record ClusterPlan(
         }
     }
 
-    /** The worked example's hosts of a site, as many as the profile wants. */
+    /** Returns the example loopback hosts of a site, as many as the profile needs. */
     public static List<String> exampleHosts(String profile, Site site) {
         List<String> three =
                 switch (site) {
@@ -162,7 +157,7 @@ public record ClusterPlan(
         return nodes(site, hosts(site));
     }
 
-    /** The same for a site that is added later. */
+    /** Assigns ids, ports and roles to a site's hosts. The first also serves the catalog and the storage. */
     public static List<NodeAddress> nodes(Site site, List<String> hosts) {
         List<NodeAddress> nodes = new ArrayList<>();
         for (String host : hosts) {

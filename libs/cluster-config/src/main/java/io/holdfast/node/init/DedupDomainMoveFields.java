@@ -15,13 +15,13 @@ import java.util.stream.Stream;
 
 /** The optional fields of a client resource that record its moves between dedup domains. */
 public final class DedupDomainMoveFields {
-    /** The newest move, in base64: nodes bring it to the client's agents. */
+    /** Holds the newest move order in base64, which nodes deliver to the client's agents. */
     public static final String MOVE = "domainMove";
 
     /** The UUIDs of the domains that the client has left. Their keys open its older backups and its recorded secrets. */
     public static final String FORMER = "formerDomains";
 
-    /** Present from the write of a move until DR has it. */
+    /** Set when a move is written, and removed once it has replicated to DR. */
     private static final String PENDING = "domainMovePending";
 
     private DedupDomainMoveFields() {}
@@ -31,7 +31,6 @@ public final class DedupDomainMoveFields {
         return client.optional().containsKey(PENDING);
     }
 
-    /** The resource with that mark set or removed. */
     public static Resource withPending(Resource client, boolean pending) {
         if (pending) {
             return client.withOptional(PENDING, "true");
@@ -70,17 +69,15 @@ public final class DedupDomainMoveFields {
                 .toList();
     }
 
-    /** Whether the client has left this domain. */
     public static boolean hasLeft(Resource client, UUID domain) {
         return former(client).contains(domain.toString());
     }
 
-    /** The resource with one more move, out of the domain {@code from}. */
+    /** Returns the client with the move recorded and {@code from} added to its former domains. */
     public static Resource moved(Resource client, UUID from, DomainMove move) {
         return with(left(client, List.of(from)), move);
     }
 
-    /** The resource with these among its former domains. */
     public static Resource left(Resource client, List<UUID> domains) {
         String former =
                 Stream.concat(former(client).stream(), domains.stream().map(UUID::toString))

@@ -38,7 +38,6 @@ public final class DomainEnrolmentKey {
         this.recoveryKey = recoveryKey;
     }
 
-    /** Of what the passphrase has opened. */
     public static DomainEnrolmentKey of(UUID domain, UnlockedDomainKeys opened) {
         return new DomainEnrolmentKey(domain, opened.secret(), opened.recoveryKey().publicKey());
     }
@@ -47,7 +46,7 @@ public final class DomainEnrolmentKey {
         return identity.resolve("domain-" + domain + ".json");
     }
 
-    /** Reads an operator's share of a domain; empty when it was given none. */
+    /** Reads the key from an operator's identity folder; empty if the operator has none for this domain. */
     public static Optional<DomainEnrolmentKey> load(Path identity, UUID domain) throws IOException {
         Path file = file(identity, domain);
         if (Files.notExists(file)) {
@@ -66,7 +65,6 @@ public final class DomainEnrolmentKey {
         }
     }
 
-    /** Writes it, durably. */
     public void save(Path identity) throws IOException {
         Base64.Encoder base64 = Base64.getEncoder();
         DurableFile.writePrivate(
@@ -83,12 +81,11 @@ public final class DomainEnrolmentKey {
                         .getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The keys of a client that is new in this domain. */
     public ClientKeys newClient(UUID client, SecureRandom random) {
         return ClientKeys.create(domain, client, secret, recoveryKey, random);
     }
 
-    /** The order that moves a client's agents, which have these keys, into this domain. */
+    /** Creates the signed order that moves a client's agents into this domain. */
     public DomainMove move(
             Resource client,
             List<PublicKey> agents,

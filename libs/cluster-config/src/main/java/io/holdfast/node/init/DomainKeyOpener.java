@@ -21,20 +21,19 @@ public final class DomainKeyOpener {
     private final char[] passphrase;
     private Keyring.@Nullable Unlocked unlocked;
 
-    /** @param passphrase is not copied; the caller wipes it when this is no longer used */
+    /** The passphrase is not copied; the caller must wipe it when done with this opener. */
     public DomainKeyOpener(Optional<Keyring> keyring, char[] passphrase) {
         this.keyring = keyring;
         this.passphrase = passphrase;
     }
 
-    /** For keys that are all under this keyring. */
+    /** Creates an opener without a passphrase, for keys that are all protected by this keyring. */
     public static DomainKeyOpener of(Keyring.Unlocked keyring) {
         DomainKeyOpener opener = new DomainKeyOpener(Optional.of(keyring.keyring()), new char[0]);
         opener.unlocked = keyring;
         return opener;
     }
 
-    /** For a cluster that has these keys. */
     public static DomainKeyOpener of(Collection<DomainKeyResource> all, char[] passphrase) {
         return new DomainKeyOpener(KeyringSlots.keyring(all), passphrase);
     }
@@ -47,7 +46,6 @@ public final class DomainKeyOpener {
         return Optional.ofNullable(unlocked);
     }
 
-    /** Opens a domain's sealed recovery key. */
     public RecoveryKey recoveryKey(UUID domain, byte[] slot) throws WrongPassphrase {
         if (!KeySlot.isUnderMasterSecret(slot)) {
             return RecoveryKey.open(domain, slot, passphrase);
@@ -65,7 +63,7 @@ public final class DomainKeyOpener {
                 key, recoveryKey(key.domain(), UnlockedDomainKeys.recoverySlot(key)));
     }
 
-    /** Encrypts a key that another passphrase has opened for this one. Without a keyring, the caller must have checked the passphrase. */
+    /** Re-encrypts a key for this opener's passphrase. Without a keyring, the caller must have verified the passphrase. */
     public DomainKeyResource reseal(
             DomainKeyResource key, UnlockedDomainKeys opened, SecureRandom random)
             throws WrongPassphrase {

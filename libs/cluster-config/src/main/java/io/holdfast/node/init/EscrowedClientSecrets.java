@@ -17,15 +17,14 @@ import java.util.stream.IntStream;
 
 /** A client's own secrets as stored in its resource, each encrypted for the recovery key. */
 public final class EscrowedClientSecrets {
-    /** Before the epoch of a secret. */
+    /** Followed by the secret's key epoch. */
     private static final String FIELD = "clientSecret.";
 
-    /** Before a number. Such a secret was made at a site that was cut off, while the other site used its epoch too. */
+    /** Followed by a number. Marks a secret from a disconnected site, whose epoch the other site also used. */
     private static final String MERGED = "mergedSecret.";
 
     private EscrowedClientSecrets() {}
 
-    /** The free fields of a client that hold its secrets. */
     public static Map<String, String> fields(Resource client) {
         Map<String, String> secrets = new TreeMap<>(client.optional());
         secrets.keySet().removeIf(field -> !field.startsWith(FIELD) && !field.startsWith(MERGED));
@@ -49,8 +48,8 @@ public final class EscrowedClientSecrets {
     }
 
     /**
-     * Gives each merged secret an unused epoch; a backup opens with a secret of any epoch. The highest epoch seals, so without a new
-     * secret only the gaps below it are used, which the last enrolment has left.
+     * Gives each merged secret an unused epoch; any epoch can decrypt. The highest epoch encrypts, so unless rotating, only the
+     * gaps below it are used, which the last enrolment left.
      */
     private static void addMerged(
             Resource client, SortedMap<Integer, byte[]> slots, boolean rotate) {
@@ -67,7 +66,7 @@ public final class EscrowedClientSecrets {
                 });
     }
 
-    /** The resource with the present secret of these keys. */
+    /** Returns the client with the keys' current secret added, unless its epoch is already recorded. */
     public static Resource recorded(Resource client, ClientKeys keys) {
         String field = FIELD + keys.epoch();
         return client.optional().containsKey(field)
@@ -88,19 +87,18 @@ public final class EscrowedClientSecrets {
                                 KeySlot.subject(client.id()));
                 return true;
             } catch (WrongKey e) {
-                // It was made in another domain.
+                // This secret belongs to another domain.
             }
         }
         return false;
     }
 
     /**
-     * A client's keys. What it has backed up before stays readable.
+     * Recovers a client's keys, so that its earlier backups stay readable.
      *
-     * @param client as it is recorded, or is going to be
-     * @param former the recovery keys of the domains that it has left
-     * @param rotate whether a new secret seals what comes; a client that has none gets one anyway
-     * @throws IOException when a recorded secret is of none of these domains
+     * @param former the recovery keys of the domains that the client has left
+     * @param rotate whether to generate a new secret for future backups; implied if the client has none
+     * @throws IOException if a recorded secret belongs to none of these domains
      */
     public static ClientKeys open(
             Resource client,
@@ -142,7 +140,7 @@ public final class EscrowedClientSecrets {
         }
     }
 
-    /** A slot from a former domain, sealed for the present one; any other slot as it is. */
+    /** Re-encrypts a slot from a former domain for the current one. Other slots are returned unchanged. */
     private static byte[] resealed(
             byte[] slot,
             UUID client,
@@ -162,7 +160,7 @@ public final class EscrowedClientSecrets {
                         secret,
                         random);
             } catch (WrongKey e) {
-                // It was made in another of the client's domains.
+                // Try the next former domain.
             }
         }
         return slot;

@@ -30,7 +30,7 @@ public record EscrowedFiles(Map<String, String> files) {
     static final String SEALED_KEY = "ca/key.sealed";
     private static final List<String> ISSUER = List.of("ca/ca.pem", CERTIFICATE, SEALED_KEY);
 
-    /** Refuses every other path. */
+    /** Accepts only the paths of the member CA and of enrolment keys. */
     public EscrowedFiles {
         files = Map.copyOf(files);
         for (String path : files.keySet()) {
@@ -41,7 +41,7 @@ public record EscrowedFiles(Map<String, String> files) {
         }
     }
 
-    /** The sealed issuer in the folder of a cluster, an operator or a node. */
+    /** Reads the encrypted member CA from the folder of a cluster, an operator or a node. */
     public static EscrowedFiles issuer(Path folder) throws IOException {
         Map<String, String> files = new HashMap<>();
         for (String path : ISSUER) {
@@ -55,7 +55,7 @@ public record EscrowedFiles(Map<String, String> files) {
         return EncryptedKeyFile.keyring(files.getOrDefault(SEALED_KEY, ""));
     }
 
-    /** These, and the shares in an operator's identity folder. */
+    /** Returns a copy that includes the enrolment keys in an operator's identity folder. */
     public EscrowedFiles withShares(Path identity) throws IOException {
         Map<String, String> more = new HashMap<>(files);
         try (DirectoryStream<Path> shares = Files.newDirectoryStream(identity, "domain-*.json")) {
@@ -66,7 +66,7 @@ public record EscrowedFiles(Map<String, String> files) {
         return new EscrowedFiles(more);
     }
 
-    /** Those that the owner of an operator's certificate needs: the issuer to administer, the shares to add clients. */
+    /** Keeps only what the operator's rights call for: the member CA to administer, enrolment keys to add clients. */
     public EscrowedFiles neededBy(X509Certificate operator) {
         Rights rights = CertifiedRights.orNone(operator);
         Map<String, String> needed = new HashMap<>(files);
@@ -79,12 +79,12 @@ public record EscrowedFiles(Map<String, String> files) {
         return new EscrowedFiles(needed);
     }
 
-    /** Those that a node of this site gets: a witness stands in a place that is trusted less. */
+    /** Returns the files for a node of this site. A witness is less trusted and gets none. */
     public EscrowedFiles at(Site site) {
         return site == Site.WITNESS ? new EscrowedFiles(Map.of()) : this;
     }
 
-    /** Writes them durably, for their owner alone. */
+    /** Writes the files durably, readable only by their owner. */
     public void save(Path home) throws IOException {
         for (Map.Entry<String, String> file : files.entrySet()) {
             Path path = home.resolve(file.getKey());
@@ -93,9 +93,9 @@ public record EscrowedFiles(Map<String, String> files) {
         }
     }
 
-    /** Never their texts. */
+    /** Lists only the paths, because the contents are secret. */
     @Override
     public String toString() {
-        return "Keepsakes" + files.keySet();
+        return "EscrowedFiles" + files.keySet();
     }
 }

@@ -29,13 +29,13 @@ import java.util.stream.Stream;
 /**
  * A single-use invitation to join: the typed view of a resource of type {@code invitation}. Reading it grants no access.
  *
- * @param name {@code client/db1/local}, {@code node/d1}, {@code operator/ada}; a new one replaces that of its name
- * @param subject what revocations will call the newcomer
- * @param verifier the digest of its token's proof
- * @param since a revocation of the newcomer, or of who invites, from then on ends it
- * @param until when it ends by itself
- * @param by the operator who invites
- * @param more the fields that not each has; their keys are the constants of this class
+ * @param name such as {@code client/db1/local} or {@code node/d1}; a new invitation replaces one of the same name
+ * @param subject the new member's name in revocations
+ * @param verifier the digest of the token's proof
+ * @param since revoking the invitee or the inviter at or after this time cancels the invitation
+ * @param until the expiry time
+ * @param invitedBy the inviting operator
+ * @param extraFields optional fields, keyed by the constants of this class
  */
 public record Invitation(
         String name,
@@ -45,42 +45,40 @@ public record Invitation(
         Instant until,
         String by,
         Map<String, String> more) {
-    /** What the operator has sealed under the token. */
+    /** The field with the payload that the operator encrypted with the join token. */
     public static final String PARCEL = "parcel";
 
-    /** Of an agent: the shell script that fetches its program. */
+    /** For agents: the field with the shell script that downloads the agent. */
     public static final String SCRIPT = "script";
 
-    /** Of an agent: its site. */
+    /** For agents: the field with the agent's site. */
     public static final String SITE = "site";
 
-    /** Of a node: it has never run. */
+    /** For nodes: the field that marks a node that has never run. */
     public static final String FIRST = "first";
 
-    /** Who has taken it: {@code JoinRequest.claim()}. */
+    /** The field that identifies who used the invitation: {@code JoinRequest.claim()}. */
     public static final String CLAIM = "claim";
 
     private static final String VOUCHER = "voucher";
     private static final String SIGNATURE = "SHA256withECDSA";
 
-    /** Copies the map. */
     public Invitation {
         more = Map.copyOf(more);
     }
 
-    /** Where a node lets newcomers in: two ports above its REST API. */
+    /** Returns the endpoint of a node's join server: the REST port plus 2. */
     public static Endpoint door(Endpoint rest) {
         return Endpoint.of(rest.host(), rest.requirePort() + 2);
     }
 
-    /** The packed agent of this installation; a checkout has none. */
+    /** Returns this installation's agent tarball; empty when running from a source checkout. */
     public static Optional<Path> agentArchive() {
         return Optional.ofNullable(System.getProperty("holdfast.home"))
                 .map(home -> Path.of(home, "share/holdfast-agent-linux-x64.tar.gz"))
                 .filter(Files::isRegularFile);
     }
 
-    /** Reads a resource. @throws FormatException naming the field */
     public static Invitation of(Resource resource) {
         JsonView info = Json.strings(resource.info()).view();
         Map<String, String> more = new HashMap<>(resource.info());
@@ -103,7 +101,6 @@ public record Invitation(
         }
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id) {
         Map<String, String> info = new HashMap<>(more);
         info.putAll(
@@ -122,7 +119,10 @@ public record Invitation(
                 id, "", "", name, Resource.Type.INVITATION, info, Optional.empty(), Map.of());
     }
 
-    /** A resource as listed, without the payload. Only the join server returns that; else an old token and any operator could open it. */
+    /**
+     * Returns a view without account secrets or invitation payload. Only the join server returns the payload; otherwise any
+     * operator with an old token could decrypt it.
+     */
     public static ResourceView shown(Resource resource, long version) {
         ResourceView view = UserAccount.withoutSecrets(ResourceView.of(resource, version));
         return resource.type() == Resource.Type.INVITATION
@@ -130,31 +130,29 @@ public record Invitation(
                 : view;
     }
 
-    /** One of {@link #more}; empty text when it is not there. */
+    /** Returns one of the {@link #extraFields}, or an empty string if it is absent. */
     public String field(String key) {
         return more.getOrDefault(key, "");
     }
 
-    /** The same with one of {@link #more} set. */
     public Invitation with(String key, String value) {
         Map<String, String> next = new HashMap<>(more);
         next.put(key, value);
         return new Invitation(name, subject, verifier, since, until, by, next);
     }
 
-    /** Whether its token has been used. */
     public boolean isTaken() {
         return more.containsKey(CLAIM);
     }
 
-    /** Whether that is the proof of its token. */
+    /** Checks a join token's proof in constant time. */
     public boolean isProvedBy(String proof) {
         return MessageDigest.isEqual(
                 JoinToken.digest(proof).getBytes(StandardCharsets.UTF_8),
                 verifier.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Why nobody can use it any more; empty while it is good. */
+    /** Returns why the invitation has expired or was revoked; empty while it is valid. */
     public Optional<String> ended(Instant now, RevocationLookup revocations) {
         if (now.isAfter(until)) {
             return Optional.of("expired at " + until);
@@ -165,7 +163,7 @@ public record Invitation(
                 .map(who -> "ended when " + who + " was revoked");
     }
 
-    /** The same, signed by the issuer of members: whoever invites had the passphrase. */
+    /** Returns a copy signed by the member CA, which proves that the inviter knew the passphrase. */
     public Invitation vouchedBy(CertificateAuthority members) {
         try {
             Signature signature = Signature.getInstance(SIGNATURE);
@@ -177,7 +175,6 @@ public record Invitation(
         }
     }
 
-    /** Whether the issuer of members with this key has signed it. */
     public boolean isVouchedBy(PublicKey members) {
         try {
             Signature signature = Signature.getInstance(SIGNATURE);

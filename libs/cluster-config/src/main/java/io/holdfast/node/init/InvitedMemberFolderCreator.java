@@ -34,7 +34,6 @@ public final class InvitedMemberFolderCreator {
     private final CertificateAuthority deputy;
     private final EscrowedFiles escrowed;
 
-    /** Of an invitation that was taken. */
     public InvitedMemberFolderCreator(
             JoinClient.Response welcome, InstantSource clock, SecureRandom random) {
         this.parcel = welcome.parcel();
@@ -60,10 +59,10 @@ public final class InvitedMemberFolderCreator {
     }
 
     /**
-     * What is sealed for a node.
+     * Builds the payload of a node's invitation.
      *
      * @param media the device that its storage owns, with that storage's port
-     * @param first whether it has never run, and so has promised nothing
+     * @param firstStart whether the node has never run, and so has promised no epoch
      */
     public static Json.Builder forNode(
             String id,
@@ -74,7 +73,7 @@ public final class InvitedMemberFolderCreator {
         return parcel(id, deputy, escrowed).put("media", media.toString()).put("first", first);
     }
 
-    /** What is sealed for an operator, by the one whose context this is. */
+    /** Builds the payload of an operator's invitation. */
     public static Json.Builder forOperator(
             String id, CertificateAuthority deputy, EscrowedFiles escrowed, OperatorContext of) {
         return parcel(id, deputy, escrowed.neededBy(deputy.chain().getFirst()))
@@ -84,7 +83,6 @@ public final class InvitedMemberFolderCreator {
                                 of.cluster(), of.name(), id, "identity", ".", of.nodes()));
     }
 
-    /** The name of the node or operator. */
     public String id() {
         return parcel.string("id");
     }
@@ -108,11 +106,11 @@ public final class InvitedMemberFolderCreator {
     }
 
     /**
-     * Writes a node's folder. One that is there gets new keys, and keeps the rest. A node that has run before and has no
-     * folder gets no role: it has lost its promise, and must be readmitted.
+     * Writes a node's folder. An existing folder only gets new keys. A node that has run before but lost its folder gets no
+     * role: its epoch promise is gone, so it must be readmitted.
      *
      * @param cluster the folder above {@code nodes}
-     * @return its {@code node.yml}
+     * @return the path of {@code node.yml}
      */
     public Path node(Path cluster) throws IOException, ConfigException {
         Path home = ClusterFolderLayout.node(cluster, id());
@@ -138,7 +136,10 @@ public final class InvitedMemberFolderCreator {
         return file;
     }
 
-    /** As a draft first, and {@code node.yml} last: a folder with one is whole. Disks may be mounted in it already. */
+    /**
+     * Copies files from a draft, since disks may already be mounted in the folder. {@code node.yml} comes last and marks
+     * completion.
+     */
     private void create(Path home, NodeCredentialIssuer enrolment) throws IOException {
         Path draft = home.resolve(".joining");
         ClusterFolderLayout.delete(draft);

@@ -40,7 +40,7 @@ public record KeyringFolder(Path home) {
     }
 
     /**
-     * Takes the keyring of a cluster state durably, unless the folder's is newer.
+     * Durably saves the cluster state's keyring, unless the folder's is newer.
      *
      * @param holder the key that holds the keyring, with a verified signature
      * @param epoch of that cluster state
@@ -50,7 +50,7 @@ public record KeyringFolder(Path home) {
         if (keyring().filter(own -> !next.supersedes(own, epoch)).isPresent()) {
             return;
         }
-        // The key last: until it is written, this is repeated.
+        // Write the key file last, so that an interrupted update is retried.
         DurableFile.writePrivate(
                 home.resolve(EscrowedFiles.CERTIFICATE),
                 KeyringSlots.signer(holder).getBytes(UTF_8));

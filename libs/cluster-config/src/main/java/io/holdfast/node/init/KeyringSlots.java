@@ -46,14 +46,14 @@ public final class KeyringSlots {
         return holder(all).flatMap(KeyringSlots::keyring);
     }
 
-    /** The key that holds the keyring, or would. */
+    /** Returns the default domain key, which holds the keyring if there is one. */
     public static Optional<DomainKeyResource> holder(Collection<DomainKeyResource> all) {
         return all.stream()
                 .filter(key -> key.name().equals(ClusterFolderCreator.DOMAIN_KEY))
                 .findFirst();
     }
 
-    /** The key with this keyring. It must be signed afterwards. */
+    /** Returns a copy with the keyring set. The caller must sign it. */
     public static DomainKeyResource with(DomainKeyResource key, Keyring keyring) {
         return key.withSlot(KEYRING, keyring.bytes());
     }
@@ -77,14 +77,13 @@ public final class KeyringSlots {
         }
     }
 
-    /** A key's own slots under another name. It must be signed afterwards. */
+    /** Copies a key under another name, without the keyring. The caller must sign the copy. */
     public static DomainKeyResource copy(DomainKeyResource key, String name) {
         SortedMap<String, byte[]> slots = new TreeMap<>(key.slots());
         slots.remove(KEYRING);
         return new DomainKeyResource(name, key.domain(), key.keyEpoch(), slots);
     }
 
-    /** The key, signed by the member CA. */
     public static DomainKeyResource signed(DomainKeyResource key, CertificateAuthority members) {
         DomainKeyResource named = key.withSlot(SIGNER, Pem.text(members.chain()).getBytes(UTF_8));
         try {

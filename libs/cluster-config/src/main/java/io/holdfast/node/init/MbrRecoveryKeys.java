@@ -26,11 +26,9 @@ import java.util.UUID;
  * @param clusterKey the private half, as a {@link KeySlot} in base64
  */
 public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, String clusterKey) {
-    /** What to do about an MBR without them. */
     public static final String HOW_TO_GET =
             "A node writes them into its mbr.json when it starts with the folder ca, of any operator, beside its node.yml.";
 
-    /** Of a sealed issuer and the cluster's key. */
     public static MbrRecoveryKeys of(
             EscrowedFiles issuer, UUID cluster, KeyPair clusterKey, SecureRandom random) {
         PublicKey holder =
@@ -51,15 +49,14 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
     }
 
     /**
-     * Those in the text of an MBR file; empty when it has none.
+     * Reads the keys from the text of an MBR file; empty if it has none.
      *
-     * @throws FormatException when they are damaged
+     * @throws FormatException if they are damaged
      */
     public static Optional<MbrRecoveryKeys> in(String mbrText) {
         return MbrFormat.keys(mbrText).map(MbrRecoveryKeys::of);
     }
 
-    /** Reads {@link #toJson}. @throws FormatException when it is something else */
     public static MbrRecoveryKeys of(Json json) {
         JsonView view = json.view();
         return new MbrRecoveryKeys(
@@ -68,7 +65,7 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
                 view.string("clusterKey"));
     }
 
-    /** These keys with the keyring that a domain key holds; empty when that is of another issuer. */
+    /** Returns a copy with the domain key's keyring; empty if that key was signed by a different member CA. */
     public Optional<MbrRecoveryKeys> revised(DomainKeyResource holder) {
         Map<String, String> files = new HashMap<>(issuer.files());
         files.put(
@@ -81,7 +78,7 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
                 : Optional.empty();
     }
 
-    /** Opens the cluster's key with the issuer's. */
+    /** Decrypts the cluster key with the member CA's private key. */
     public KeyPair open(PrivateKey issuerKey, UUID cluster) throws WrongKey {
         byte[] pkcs8 =
                 KeySlot.open(
@@ -93,7 +90,6 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
                 clusterPublicKey, EcKeys.privateKey(Base64.getEncoder().encodeToString(pkcs8)));
     }
 
-    /** As the file has them. */
     public Json toJson() {
         return Json.object()
                 .put("issuer", Json.strings(issuer.files()))

@@ -18,11 +18,7 @@ public final class NodeCredentialIssuer {
     private final RevocationLookup revocations;
     private final InstantSource clock;
 
-    /**
-     * With the issuer of members.
-     *
-     * @param revocations new certificates begin after these
-     */
+    /** New certificates start after any matching entry in {@code revocations}. */
     public NodeCredentialIssuer(
             CertificateAuthority members, RevocationLookup revocations, InstantSource clock) {
         this.members = members;
@@ -30,15 +26,14 @@ public final class NodeCredentialIssuer {
         this.clock = clock;
     }
 
-    /** What every node's certificates are called by in revocations. */
+    /** Returns the subjects under which a node's certificates are revoked. */
     public static List<String> subjects(String node) {
         return List.of("issuer/" + node, "node/" + node, "rehearsal/" + node, "storage/" + node);
     }
 
     /**
-     * Enrols a node anew in its folder. Its other files stay.
+     * Replaces the keys and certificates in a node's folder, leaving its other files unchanged.
      *
-     * @param file its {@code node.yml}
      * @return the folders that were written
      */
     public List<Path> again(Path file) throws IOException, ConfigException {
@@ -80,7 +75,7 @@ public final class NodeCredentialIssuer {
                 .save(folder);
     }
 
-    /** With a node's deputy: all that it certifies begins when it does. */
+    /** Returns an issuer that uses a delegate CA. Its certificates start when the delegate's does. */
     static NodeCredentialIssuer byDeputy(CertificateAuthority deputy) {
         return new NodeCredentialIssuer(
                 deputy,

@@ -18,7 +18,7 @@ import java.util.Optional;
  *
  * @param mbr lists the node
  * @param clusterKey signs every copy of the MBR
- * @param id the node's
+ * @param id the node's id
  * @param storagePort where its storage listens, if it has one
  * @param device the backup media which that storage owns: an IP address or a host name
  */

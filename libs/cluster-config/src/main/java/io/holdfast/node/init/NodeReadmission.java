@@ -26,7 +26,7 @@ public final class NodeReadmission {
     private final long timeMillis;
     private final List<Path> aside = new ArrayList<>();
 
-    /** What was done. */
+    /** The result of a readmission. */
     public record Done(Epoch promise, boolean newMember, List<Path> setAside) {}
 
     private NodeReadmission(NodeConfig config, long timeMillis) {
@@ -34,7 +34,7 @@ public final class NodeReadmission {
         this.timeMillis = timeMillis;
     }
 
-    /** Why a node cannot start; empty when it can, as far as promise and role go. */
+    /** Returns why the node's promise or role file is unusable; empty if both are intact. */
     public static Optional<String> damage(NodeConfig config) throws IOException {
         try {
             EpochGuard.open(promiseFile(config));
@@ -47,7 +47,7 @@ public final class NodeReadmission {
     }
 
     /**
-     * Does it. The node must not run, and every other node of its site must have been asked for its
+     * Readmits the node. It must be stopped, and every other node of its site must have been asked for its
      * promise: one that collects promises for a new epoch may have counted the lost one.
      *
      * @param active epoch of the active site

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  *
  * @param file where it was read from
  * @param cluster identity of the cluster
- * @param name what people call it
+ * @param name the cluster's display name
  * @param operator whose certificate it is
  * @param identity folder with the operator's {@code ca.pem}, {@code cert.pem}, {@code key.pem}
  * @param clusterDir the folder that {@code init} made, for commands that enrol; may be gone
@@ -43,7 +43,6 @@ public record OperatorContext(
         List<Node> nodes) {
     private static final String VERSION = "holdfastContext";
 
-    /** Copies the list. */
     public OperatorContext {
         nodes = List.copyOf(nodes);
     }
@@ -51,7 +50,7 @@ public record OperatorContext(
     /** One node, and where its REST API listens. */
     public record Node(String id, Site site, Endpoint rest) {}
 
-    /** The nodes of an MBR that an operator asks: all but the witness. */
+    /** Returns the nodes that accept commands: all except the witness and storage-only nodes. */
     public static List<Node> nodesOf(Mbr mbr) {
         return Stream.of(Site.LOCAL, Site.DR)
                 .flatMap(
@@ -59,12 +58,11 @@ public record OperatorContext(
                 .toList();
     }
 
-    /** The nodes of a site. */
     public List<Node> nodes(Site site) {
         return nodes.stream().filter(n -> n.site() == site).toList();
     }
 
-    /** The same with the nodes that a cluster has now, but for its witness. */
+    /** Returns a copy with the cluster's current nodes, excluding the witness. */
     public OperatorContext with(SitesView sites) {
         List<Node> now =
                 sites.nodes().stream()
@@ -74,7 +72,7 @@ public record OperatorContext(
         return new OperatorContext(file, cluster, name, operator, identity, clusterDir, now);
     }
 
-    /** Writes it to its file, whole or not at all. */
+    /** Rewrites the context file atomically. */
     public void save() throws IOException {
         JsonView old = Json.parse(TextFiles.decode(InputFiles.read(file))).view();
         String text =
@@ -87,10 +85,9 @@ public record OperatorContext(
                         nodes);
         UserPrincipal owner = Files.getOwner(file);
         DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
-        Files.setOwner(file, owner); // also after a command under sudo
+        Files.setOwner(file, owner); // keep the owner when run under sudo
     }
 
-    /** The file's text; paths are written as they are. */
     static String print(
             UUID cluster,
             String name,
@@ -120,18 +117,13 @@ public record OperatorContext(
                 + "\n";
     }
 
-    /**
-     * Reads a context; its paths are relative to its folder.
-     *
-     * @throws FormatException with the place
-     */
+    /** Reads a context file, resolving its paths against the file's folder. */
     public static OperatorContext read(Path file) throws IOException {
         OperatorContext context = parse(TextFiles.decode(InputFiles.read(file)), file);
         LegacyIdentityDetector.refuse(context.identity(), "The operator's context " + file);
         return context;
     }
 
-    /** The context that a file with this text would be. */
     static OperatorContext parse(String text, Path file) {
         JsonView root = Json.parse(text).view();
         if (root.intValue(VERSION) != 1) {

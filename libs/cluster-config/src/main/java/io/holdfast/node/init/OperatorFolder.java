@@ -19,12 +19,12 @@ public final class OperatorFolder {
     private OperatorFolder() {}
 
     /**
-     * Writes a new folder; after an exception it is gone again.
+     * Creates a new operator folder, and deletes it again on failure.
      *
-     * @param of whose nodes it names
-     * @param issuer the cluster's folder whose sealed issuer is copied
-     * @return the context's file
-     * @throws IOException when the folder is not empty or cannot be written
+     * @param source the context whose nodes and enrolment keys are copied
+     * @param clusterFolder the folder whose encrypted member CA is copied
+     * @return the context file
+     * @throws IOException if the folder is not empty or cannot be written
      */
     public static Path write(
             Path home,
@@ -51,10 +51,10 @@ public final class OperatorFolder {
     }
 
     /**
-     * Writes an operator's files, in the place of those that the same operator had there.
+     * Writes an operator's files, replacing earlier ones of the same operator.
      *
-     * @return the context's file
-     * @throws IOException when they are somebody else's
+     * @return the context file
+     * @throws IOException if the folder has another operator's files
      */
     public static Path fill(
             Path home,
@@ -95,7 +95,7 @@ public final class OperatorFolder {
         return context;
     }
 
-    /** An empty file system in memory that can hold such a folder, and so many bytes in all. The caller closes it. */
+    /** Creates an in-memory file system for an operator folder. The caller must close it. */
     public static FileSystem inMemory(long maxBytes) {
         return Jimfs.newFileSystem(
                 Configuration.unix().toBuilder()
@@ -107,9 +107,9 @@ public final class OperatorFolder {
     }
 
     /**
-     * Copies all that an operator has into a new folder, which names nothing outside itself.
+     * Copies an operator's files into a new, self-contained folder.
      *
-     * @return the context's file
+     * @return the context file
      */
     public static Path copy(OperatorContext of, Path home) throws IOException {
         copyFiles(of.identity(), home.resolve("identity"));
@@ -136,7 +136,6 @@ public final class OperatorFolder {
         }
     }
 
-    /** Removes the folder: the operator was refused. */
     public static void delete(Path home) throws IOException {
         ClusterFolderLayout.delete(home);
     }

@@ -26,12 +26,13 @@ public final class RaftFolderArchiver {
             try {
                 return Files.move(raft, raft.resolveSibling(name), StandardCopyOption.ATOMIC_MOVE);
             } catch (FileSystemException mountPoint) {
-                // Only the attempt tells a bind mount from a plain folder.
+                // A bind mount can only be detected by trying to rename it.
             }
         }
         Path aside = Files.createDirectories(raft.resolve(INSIDE).resolve(name));
         try (Stream<Path> entries = Files.list(raft)) {
-            // Specs, lineages, incarnation: what an interruption leaves can still be opened.
+            // Reverse order (specs, lineages, incarnation) leaves a usable folder if this is
+            // interrupted.
             for (Path entry : entries.sorted(Comparator.reverseOrder()).toList()) {
                 if (!entry.endsWith(INSIDE) && !entry.endsWith("lost+found")) {
                     Files.move(

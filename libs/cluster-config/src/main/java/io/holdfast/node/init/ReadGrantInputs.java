@@ -44,7 +44,7 @@ public record ReadGrantInputs(
         List<PublicKey> readers,
         List<DomainKeyResource> domains) {
     /**
-     * Asks a node for it.
+     * Fetches the inputs from a node.
      *
      * @param reader name or id of the client whose agents will read the piece
      * @return empty when the piece is the reader's own; and for an unknown reader, which the node will refuse
@@ -64,7 +64,7 @@ public record ReadGrantInputs(
                                 domains(api)));
     }
 
-    /** The same for the references of a group restore, whose readers get their keys in another way. */
+    /** Fetches the inputs for a group restore's reference backups, without readers: devices get their keys separately. */
     public static List<ReadGrantInputs> prepare(NodeApi api, List<PieceView> pieces) {
         List<DomainKeyResource> domains = domains(api);
         return pieces.stream()
@@ -74,7 +74,11 @@ public record ReadGrantInputs(
                 .toList();
     }
 
-    /** The keys that the passphrase opens. @throws ApiException when the node keeps them from this caller */
+    /**
+     * Fetches the encrypted domain keys.
+     *
+     * @throws ApiException if the caller is not allowed to see them
+     */
     public static List<DomainKeyResource> domains(NodeApi api) {
         List<DomainKeyResource> all =
                 resources(api, Resource.Type.DOMAIN_KEY).map(DomainKeyResource::of).toList();
@@ -91,7 +95,7 @@ public record ReadGrantInputs(
     }
 
     /**
-     * Opens the piece's key and seals it for the readers: the grant, in base64url.
+     * Re-encrypts the backup's key for the readers and returns the grant in base64url.
      *
      * @param passphrase wiped here
      * @param operator who signs it
@@ -106,9 +110,9 @@ public record ReadGrantInputs(
     }
 
     /**
-     * What a device's piece holds. Frames name themselves, so this is what every device finds below that root.
+     * Decrypts a device's settings backup. Frames are content-addressed, so every device reads the same from this root.
      *
-     * @throws ApiException FAILED when it holds no settings
+     * @throws ApiException FAILED if the backup has no readable settings
      */
     public SettingsDocument settings(Reference root) {
         try {
@@ -140,7 +144,7 @@ public record ReadGrantInputs(
     }
 
     /**
-     * Opens the keys of pieces.
+     * Decrypts the root references of the backups.
      *
      * @param passphrase wiped here
      * @throws ApiException FAILED when the passphrase is wrong, or a piece does not open
@@ -162,7 +166,7 @@ public record ReadGrantInputs(
         }
     }
 
-    /** @param opened recovery keys by domain: each takes a second to open */
+    /** Caches recovery keys in {@code keysByDomain}, because decrypting one takes about a second. */
     private Reference root(DomainKeyOpener keys, Map<UUID, PrivateKey> opened) throws IOException {
         try {
             PieceHeader header = header();

@@ -20,7 +20,6 @@ public final class ResourceSeedFile {
 
     private ResourceSeedFile() {}
 
-    /** The file's text. */
     public static String print(List<Resource> resources) {
         return Json.object()
                         .put(VERSION, 1)
@@ -32,11 +31,6 @@ public final class ResourceSeedFile {
                 + "\n";
     }
 
-    /**
-     * Reads a file.
-     *
-     * @throws io.holdfast.standard.FormatException with the place, for another version too
-     */
     public static List<Resource> read(Path file) throws IOException {
         JsonView root = Json.parse(TextFiles.decode(Files.readAllBytes(file))).view();
         if (root.intValue(VERSION) != 1) {

@@ -19,7 +19,6 @@ public final class RetiredDomainKeys {
 
     private RetiredDomainKeys() {}
 
-    /** The name of a key's retired copy. */
     public static String name(DomainKeyResource key) {
         String suffix = "-retired-" + key.domain().toString().substring(28);
         int room = 200 - suffix.length();
@@ -31,7 +30,7 @@ public final class RetiredDomainKeys {
         return copy.withOptional(SUCCESSOR, successor.toString());
     }
 
-    /** Whether no client may be given this key. */
+    /** Whether the key is retired, so that it must not be assigned to a client. */
     public static boolean isRetired(Resource key) {
         return key.optional().containsKey(SUCCESSOR);
     }

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Fits the domain key of a site that has returned after a failover among the active site's keys. Pure. */
+/** Prepares the domain key of a site that returned after a failover for merging into the active site's keys. */
 public final class ReturnedDomainKeys {
     private ReturnedDomainKeys() {}
 

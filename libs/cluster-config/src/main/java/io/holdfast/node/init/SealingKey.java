@@ -19,7 +19,7 @@ import javax.crypto.spec.SecretKeySpec;
  * under the HMAC-SHA-256 of its purpose: it cannot be read, changed, or passed off for another purpose. Immutable.
  */
 public final class SealingKey {
-    /** What a guess at a password costs. It is format, so that a planted account cannot ask for more of a server's heap. */
+    /** Fixed rather than stored per account, so that a planted account cannot make the server allocate more memory. */
     private static final Argon2id.Cost COST = new Argon2id.Cost(32 << 10, 3, 1);
 
     private static final int BYTES = 32;
@@ -34,40 +34,37 @@ public final class SealingKey {
         this.secret = secret;
     }
 
-    /** A new one. */
     public static SealingKey random(SecureRandom random) {
         byte[] secret = new byte[BYTES];
         random.nextBytes(secret);
         return new SealingKey(secret);
     }
 
-    /** The one that all holders of a key have. */
+    /** Derives a key deterministically from an EC private key. */
     public static SealingKey of(PrivateKey key) {
         return new SealingKey(
                 new SealingKey(((java.security.interfaces.ECPrivateKey) key).getS().toByteArray())
                         .derive("holdfast seal 1"));
     }
 
-    /** That of a password, by Argon2id: takes 32 MiB, and some tenths of a second. */
+    /** Derives a key from a password with Argon2id, which takes 32 MiB and a few tenths of a second. */
     public static SealingKey ofPassword(String password, String salt) {
         char[] letters = Letters.normal(password, Normalizer.Form.NFKC).toCharArray();
         return new SealingKey(
                 Argon2id.derive(letters, salt.getBytes(StandardCharsets.UTF_8), COST, BYTES));
     }
 
-    /** Reads {@link #print}; empty for anything else. */
     public static Optional<SealingKey> parse(String text) {
         return text.matches("[\\w-]{43}")
                 ? Optional.of(new SealingKey(Base64.getUrlDecoder().decode(text)))
                 : Optional.empty();
     }
 
-    /** The secret itself, in 43 characters. */
+    /** Returns the secret as 43 base64url characters. */
     public String print() {
         return BASE64.encodeToString(secret);
     }
 
-    /** Seals a text. */
     public String close(String purpose, String text, SecureRandom random) {
         byte[] plain = text.getBytes(StandardCharsets.UTF_8);
         byte[] nonce = new byte[NONCE_BYTES];
@@ -82,7 +79,7 @@ public final class SealingKey {
         return BASE64.encodeToString(all);
     }
 
-    /** The text; empty unless this very secret has sealed it for this purpose. */
+    /** Decrypts the text; empty unless it was sealed with this key for this purpose. */
     public Optional<String> open(String purpose, String sealed) {
         try {
             byte[] all = Base64.getUrlDecoder().decode(sealed.length() > MAX_CHARS ? "" : sealed);
@@ -98,7 +95,7 @@ public final class SealingKey {
         }
     }
 
-    /** A name of 22 characters for something, which nobody can guess without this secret. */
+    /** Returns a 22-character keyed hash of the text, which cannot be guessed without this key. */
     public String mark(String what) {
         return BASE64.encodeToString(Arrays.copyOf(derive("mark " + what), BYTES / 2));
     }
@@ -116,9 +113,9 @@ public final class SealingKey {
                 .asBytes();
     }
 
-    /** Never the secret. */
+    /** Omits the secret, so that it is never logged. */
     @Override
     public String toString() {
-        return "Seal";
+        return "SealingKey";
     }
 }

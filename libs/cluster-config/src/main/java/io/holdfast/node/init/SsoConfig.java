@@ -29,11 +29,11 @@ import java.util.UUID;
  * one, and the portals another.
  *
  * @param issuer as the provider writes it in its tokens
- * @param client what the provider calls this cluster
+ * @param client this cluster's OAuth client id
  * @param secret of that client, sealed for the nodes; empty for a public client
- * @param nameClaim the claim that says who somebody is
- * @param keyClaim the claim in which the provider keeps what opens a person's account; empty: the nodes can open it
- * @param authority who certifies the provider, in PEM; empty: one that the JDK trusts
+ * @param nameClaim the claim that identifies the user
+ * @param keyClaim the claim with the key that decrypts a user's account; if empty, the nodes can decrypt it
+ * @param authority the provider's CA certificate in PEM; if empty, the JDK's trust store is used
  */
 public record SsoConfig(
         String issuer,
@@ -43,13 +43,11 @@ public record SsoConfig(
         String keyClaim,
         String authority) {
 
-    /** The field that is never listed. */
+    /** The field with the encrypted client secret, which listings omit. */
     public static final String SECRET = "secret";
 
-    /** The path of the console, and of a portal, to which the provider sends people back. */
     public static final String WAY_BACK = PortalApi.Trip.WAY_BACK;
 
-    /** Checks the fields. */
     public SsoConfig {
         var _ = address(issuer);
         if (client.isBlank() || nameClaim.isBlank()) {
@@ -61,7 +59,6 @@ public record SsoConfig(
         }
     }
 
-    /** Reads an address of a provider. @throws FormatException unless it is of HTTPS */
     public static URI address(String text) {
         try {
             URI uri = new URI(text);
@@ -71,12 +68,11 @@ public record SsoConfig(
                 return uri;
             }
         } catch (URISyntaxException e) {
-            // Said below.
+            // Reported below.
         }
         throw new FormatException("address of the provider", text, 0, "https://HOST/PATH");
     }
 
-    /** Reads the info of a resource. @throws FormatException naming the field */
     public static SsoConfig of(Map<String, String> info) {
         JsonView all = Json.strings(info).view();
         return new SsoConfig(
@@ -88,17 +84,15 @@ public record SsoConfig(
                 info.getOrDefault("authority", ""));
     }
 
-    /** The name of the portals' resource, or else of the console's. */
     public static String name(boolean atPortal) {
         return atPortal ? "portal" : "provider";
     }
 
-    /** Whether a code for the one would do for the other. A stolen portal could then catch an administrator's. */
+    /** Whether both use the same OAuth client, which would let a compromised portal use an administrator's code. */
     public boolean isSameClient(SsoConfig other) {
         return issuer.equals(other.issuer) && client.equals(other.client);
     }
 
-    /** The resource of this view. */
     public Resource toResource(UUID id, boolean atPortal) {
         Map<String, String> info =
                 Map.of(
@@ -125,7 +119,7 @@ public record SsoConfig(
                 Map.of());
     }
 
-    /** Whether people are known by their mail address, which has to be verified, and whose case does not count. */
+    /** Whether users are identified by their email address, which must be verified and is case-insensitive. */
     public boolean knowsByMail() {
         return nameClaim.equals("email");
     }
@@ -135,12 +129,15 @@ public record SsoConfig(
         return Set.of("email", "oid", "upn").contains(nameClaim);
     }
 
-    /** Whose word counts. Secrets are bound to it: whoever names another provider gets neither them nor anybody's account. */
+    /**
+     * Identifies the provider, client and name claim. Secrets are bound to this, so changing the provider cannot expose them or
+     * any account.
+     */
     public String binding() {
         return Json.strings(List.of(issuer, client, nameClaim)).print();
     }
 
-    /** The same with the client's secret. */
+    /** Returns a copy with the client secret encrypted for the nodes. */
     public SsoConfig withSecret(String plain, PublicKey nodes, SecureRandom random) {
         return new SsoConfig(
                 issuer,
@@ -151,12 +148,11 @@ public record SsoConfig(
                 authority);
     }
 
-    /** The client's secret, if it has one. */
     public Optional<String> openSecret(PrivateKey nodes) {
         return atNode(nodes, binding(), secret);
     }
 
-    /** An account that any node opens for whom the provider calls {@code who}. It gets no shares: no server may have these. */
+    /** Encrypts an account so that any node can open it for this user. Drops enrolment keys, which no server may have. */
     public UserAccount lock(
             UserAccount account,
             String who,
@@ -172,7 +168,7 @@ public record SsoConfig(
                         forNodes(nodes, full.purpose(binding()), opener.print(), random)));
     }
 
-    /** An account that opens only when the provider also tells {@code claimed}. */
+    /** Encrypts an account with a key that the provider supplies in the key claim. */
     public UserAccount lock(
             UserAccount account,
             String who,
@@ -184,7 +180,7 @@ public record SsoConfig(
                 .locked(claimed, binding(), opener, random);
     }
 
-    /** The opener of an account; empty when it was made for another provider, or needs another value of the key claim. */
+    /** Decrypts the account key; empty if the account belongs to another provider or the key claim does not match. */
     public Optional<SealingKey> opener(UserAccount account, String claimed, PrivateKey nodes) {
         String purpose = account.purpose(binding());
         String lock = account.field(UserAccount.LOCK);

@@ -40,16 +40,15 @@ public record StoreKeysFile(
     private static final int VERSION = 1;
     private static final int MAX_BYTES = 32 << 20;
 
-    /** Copies the map. */
     public StoreKeysFile {
         recoveryKeys = Map.copyOf(recoveryKeys);
     }
 
     /**
-     * The same with the keys of a cluster state, too. No key is dropped: the store may still have its backups. A state from before
+     * Merges in the keys of a cluster state. No key is dropped, since the store may still have its backups. A state older than
      * this file's keyring replaces nothing, or an old passphrase would open the file again.
      *
-     * @param epoch of that state
+     * @param epoch the epoch of that state
      */
     public StoreKeysFile with(Collection<DomainKeyResource> domains, Epoch epoch) {
         Optional<Keyring> next = KeyringSlots.keyring(domains);
@@ -84,7 +83,6 @@ public record StoreKeysFile(
                 .map(Base64.getDecoder()::decode);
     }
 
-    /** The file's bytes. */
     public byte[] bytes() {
         String json =
                 Json.object()
@@ -124,7 +122,6 @@ public record StoreKeysFile(
         }
     }
 
-    /** Where the copies are in a store's folder. */
     public static List<Path> copies(Path store) {
         return List.of(
                 store.resolve(FolderChunkStore.KEYS),
@@ -132,9 +129,9 @@ public record StoreKeysFile(
     }
 
     /**
-     * The first copy in a store's folder that can be read.
+     * Reads the first readable copy in a store's folder.
      *
-     * @param unread told of each copy before it that is there and cannot, in a sentence
+     * @param warnings receives a message for each unreadable copy that is skipped
      */
     public static Optional<StoreKeysFile> read(Path store, Consumer<String> unread) {
         return copies(store).stream().flatMap(copy -> readCopy(copy, unread).stream()).findFirst();
@@ -156,7 +153,7 @@ public record StoreKeysFile(
         }
     }
 
-    /** Never a key. */
+    /** Omits the keys, so that they are never logged. */
     @Override
     public String toString() {
         return "StoreKeysFile[" + cluster + "]";

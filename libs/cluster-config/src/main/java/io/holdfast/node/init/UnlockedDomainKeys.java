@@ -22,14 +22,14 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     static final String RECOVERY = "recovery";
     static final String SECRET = "secret";
 
-    /** The resource of a new domain. The caller wipes the passphrase. */
+    /** Generates the keys of a new domain, encrypted with the passphrase, which the caller must wipe. */
     public static DomainKeyResource create(
             String name, UUID domain, char[] passphrase, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
         return create(name, domain, recovery, recovery.sealed(domain, passphrase, random), random);
     }
 
-    /** The same in a cluster that has a keyring. */
+    /** Generates the keys of a new domain, encrypted with the keyring's master secret. */
     public static DomainKeyResource create(
             String name, UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
@@ -57,7 +57,7 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     /**
      * Opens the resource of a domain whose passphrase was never changed. {@link DomainKeyOpener} opens any.
      *
-     * @throws WrongPassphrase when the passphrase does not
+     * @throws WrongPassphrase when the passphrase is wrong
      * @throws IOException when the resource lacks a slot, or they do not fit together
      */
     public static UnlockedDomainKeys open(DomainKeyResource key, char[] passphrase)

@@ -98,7 +98,7 @@ public final class UnlockedMbr implements AutoCloseable {
         return open(TextFiles.decode(InputFiles.read(file)), file, passphrase, clock, random);
     }
 
-    /** The same for the text of an MBR, which was found in {@code file}. */
+    /** Opens the text of an MBR. {@code file} is only used in error messages. */
     public static UnlockedMbr open(
             String text, Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
@@ -112,7 +112,7 @@ public final class UnlockedMbr implements AutoCloseable {
                             ClusterFolderLayout.members(sealed), passphrase, clock, random);
             PrivateKey key = keys.open(members.credentials().key(), cluster).getPrivate();
             Mbr mbr = MbrFormat.parse(text, keys.clusterPublicKey());
-            var _ = MbrFormat.parse(MbrFormat.print(mbr, key), keys.clusterPublicKey()); // one pair
+            var _ = MbrFormat.parse(MbrFormat.print(mbr, key), keys.clusterPublicKey()); // checks that the keys are a pair
             if (!members.cluster().equals(cluster)) {
                 throw new IOException(
                         "The MBR "
@@ -141,22 +141,19 @@ public final class UnlockedMbr implements AutoCloseable {
         }
     }
 
-    /** What the file says. */
     public Mbr mbr() {
         return mbr;
     }
 
-    /** The issuer of members. */
     public CertificateAuthority members() {
         return members;
     }
 
-    /** The same, as it lies in a folder. */
     public EscrowedFiles sealedIssuer() {
         return keys.issuer();
     }
 
-    /** What signs the MBR, and seals the cluster state's copies. */
+    /** Returns the key pair that signs the MBR and encrypts copies of the cluster state. */
     public KeyPair clusterKey() {
         return clusterKey;
     }
@@ -166,12 +163,11 @@ public final class UnlockedMbr implements AutoCloseable {
         return domains.open(key);
     }
 
-    /** A new identity for an hour, in memory. */
+    /** Issues an in-memory identity that is valid for one hour. */
     public TlsMaterial identity(String role, String id, Instant notBefore) throws IOException {
         return identity(members.enrol(role, id, notBefore, SHORT_LIFE, List.of()));
     }
 
-    /** The identity of something that the issuer has certified. */
     public TlsMaterial identity(MemberCredentials credentials) throws IOException {
         try {
             return TlsMaterial.of(credentials, clock);
@@ -187,7 +183,7 @@ public final class UnlockedMbr implements AutoCloseable {
     }
 
     /**
-     * Writes an operator's folder, with the issuer and the shares of these domains.
+     * Writes an operator's folder, with the member CA and the enrolment keys of these domains.
      *
      * @param newest the MBR whose nodes the context names
      * @return the context's file

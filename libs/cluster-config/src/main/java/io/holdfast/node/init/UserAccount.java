@@ -29,34 +29,31 @@ import java.util.stream.Stream;
 /**
  * The typed view of a resource of type {@code account}: a user or an API token. It is an operator whose credentials are stored in
  * the cluster state (ADR 18). The cleartext certificate carries its permissions. {@link AccountSecrets} are encrypted with a random
- * key, the <em>opener</em>, which is in turn encrypted with the user's password, link, token or single sign-on.
+ * key, the <em>account key</em>, which is in turn encrypted with the user's password, link, token or single sign-on.
  *
  * @param name as in its certificate
  * @param fields by the constants of this class
  */
 public record UserAccount(UUID id, String name, Map<String, String> fields) {
-    /** How the names of tokens begin. */
     public static final String TOKEN_PREFIX = "token.";
 
-    /** Its certificate and its issuer's, in PEM. */
+    /** Holds the account's certificate chain in PEM. */
     public static final String CHAIN = "chain";
 
-    /** The sealed wallet. */
+    /** Holds the {@link AccountSecrets}, encrypted with the account key. */
     public static final String WALLET = "wallet";
 
-    /** The sealed opener. */
+    /** Holds the account key, encrypted with the user's credential. */
     public static final String LOCK = "lock";
 
-    /** The name of its {@link Way}. */
     public static final String WAY = "way";
 
-    /** What its way needs: the salt of a password, the end of a link, who the person is at the provider. */
+    /** Holds the password salt, the link's expiry or the single sign-on name, depending on the authentication method. */
     public static final String DETAIL = "detail";
 
-    /** The operator who made it. */
     public static final String BY = "by";
 
-    /** Ended sessions and used codes. */
+    /** Holds the ended sessions and used one-time codes. */
     public static final String SPENT = "spent";
 
     /** The problem of an account whose certificate is revoked. */
@@ -66,22 +63,24 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
     private static final int MAX_FIELD_CHARS = 64 << 10;
     private static final Set<String> FIELDS = Set.of(CHAIN, WALLET, LOCK, WAY, DETAIL, BY, SPENT);
 
-    /** Copies the map. */
     public UserAccount {
         fields = Map.copyOf(fields);
     }
 
-    /** Reads a resource. */
     public static UserAccount of(Resource resource) {
         return new UserAccount(resource.id(), resource.name(), resource.info());
     }
 
-    /** A new one, yet without a wallet. */
+    /** Creates an account that has no secrets or credential yet. */
     public static UserAccount begin(UUID id, String name, List<X509Certificate> chain, String by) {
         return new UserAccount(id, name, Map.of(CHAIN, Pem.text(chain), BY, by, SPENT, ""));
     }
 
-    /** The resource of this view, with each field read once. @throws FormatException naming the field */
+    /**
+     * Validates the fields and converts the account to a resource.
+     *
+     * @throws FormatException naming the field
+     */
     public Resource toResource() {
         fields.forEach((key, value) -> {
             if (!FIELDS.contains(key) || value.length() > MAX_FIELD_CHARS) {
@@ -105,29 +104,26 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                 id, "", "", name, Resource.Type.ACCOUNT, fields, Optional.empty(), Map.of());
     }
 
-    /** One field; empty text when it is not there. */
+    /** Returns a field's value, or an empty string if it is absent. */
     public String field(String key) {
         return fields.getOrDefault(key, "");
     }
 
-    /** The same with some fields set. */
     public UserAccount with(Map<String, String> more) {
         Map<String, String> next = new HashMap<>(fields);
         next.putAll(more);
         return new UserAccount(id, name, next);
     }
 
-    /** Its certificate, then its issuer's. */
     public List<X509Certificate> chain() {
         return Pem.certificates(field(CHAIN));
     }
 
-    /** Whether it is a data owner's, who signs in at a portal and nowhere else. */
+    /** Whether the account belongs to a data owner, who can sign in only at a portal. */
     public boolean isOwner() {
         return CertifiedRights.orNone(chain().getFirst()).isOwner();
     }
 
-    /** What opens it. */
     public Way way() {
         return Stream.of(Way.values())
                 .filter(way -> way.name().equals(field(WAY)))
@@ -140,7 +136,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                                 Arrays.toString(Way.values())));
     }
 
-    /** Until when its link works; empty when it has none. */
+    /** Returns when the invitation link expires; empty if the account does not use one. */
     public Optional<Instant> linkEnd() {
         if (way() != Way.LINK) {
             return Optional.empty();
@@ -152,7 +148,6 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         return Optional.of(Instant.ofEpochSecond(Long.parseLong(field(DETAIL))));
     }
 
-    /** What people are shown of it. */
     public AccountView view(RevocationLookup revocations, Instant now) {
         X509Certificate own = chain().getFirst();
         Instant until = linkEnd().orElse(own.getNotAfter().toInstant());
@@ -174,7 +169,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                 field(CHAIN));
     }
 
-    /** Any resource without what is sealed for people: who had that could guess passwords at leisure. */
+    /** Strips encrypted credentials from a resource, since they would allow offline password guessing. */
     public static ResourceView withoutSecrets(ResourceView view) {
         if (view.type().equals(Resource.Type.ACCOUNT.word())) {
             return view.without(LOCK).without(WALLET).without(DETAIL).without(SPENT).without(CHAIN);
@@ -184,7 +179,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                 : view;
     }
 
-    /** Why a password will not do for a name; empty when it will. */
+    /** Returns why the password is too weak for this user; empty if it is acceptable. */
     public static Optional<String> weakness(String name, String password) {
         if (password.length() < AccountView.SHORTEST_PASSWORD
                 || password.length() > LONGEST_PASSWORD) {
@@ -204,7 +199,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                 : Optional.empty();
     }
 
-    /** The same, opened by a password alone from now on, and by its second factor where the wallet has one. Runs Argon2id. */
+    /** Returns a copy that only this password opens, plus the second factor if there is one. Runs Argon2id. */
     public UserAccount underPassword(
             String password, AccountSecrets secrets, SealingKey opener, SecureRandom random) {
         String salt = SealingKey.random(random).print();
@@ -217,7 +212,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                 .locked(SealingKey.ofPassword(password, salt), "", opener, random);
     }
 
-    /** The same, opened by a link until a password is chosen there. */
+    /** Returns a copy that an invitation link opens, until the user chooses a password. */
     public UserAccount underLink(
             AccountToken link, Instant until, AccountSecrets secrets, SecureRandom random) {
         SealingKey opener = SealingKey.random(random);
@@ -225,7 +220,6 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                 .locked(link.secret(), "", opener, random);
     }
 
-    /** The same, opened by a token. */
     public UserAccount underToken(AccountToken token, AccountSecrets secrets, SecureRandom random) {
         SealingKey opener = SealingKey.random(random);
         return holding(secrets, opener, Way.TOKEN, "", random)
@@ -253,23 +247,23 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         return with(Map.of(LOCK, brought.close(purpose(provider), opener.print(), random)));
     }
 
-    /** What the lock is bound to: whoever changes any of it in the cluster state breaks the lock. */
+    /** Returns the context to which the wrapped key is bound, so that tampering with these fields makes decryption fail. */
     String purpose(String provider) {
         return Json.strings(List.of(id.toString(), name, field(WAY), field(DETAIL), provider))
                 .print();
     }
 
-    /** The opener; empty unless that is the account's password, link or token. */
+    /** Decrypts the account key; empty unless the credential is the account's password, link or token. */
     public Optional<SealingKey> opener(SealingKey brought) {
         return brought.open(purpose(""), field(LOCK)).flatMap(SealingKey::parse);
     }
 
-    /** The wallet; empty when that is not its opener, or not any more. */
+    /** Decrypts the account's secrets; empty if the account key is wrong or outdated. */
     public Optional<AccountSecrets> wallet(SealingKey opener) {
         return opener.open("wallet " + id, field(WALLET)).map(AccountSecrets::parse);
     }
 
-    /** Nothing that is sealed. */
+    /** Omits the encrypted fields. */
     @Override
     public String toString() {
         return "Account[" + name + "]";

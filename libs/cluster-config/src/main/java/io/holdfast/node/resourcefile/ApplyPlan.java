@@ -22,25 +22,21 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * The changes that make the resource DB match a file. Pure.
+ * The changes that make the configuration match a file.
  *
- * @param changes those that add or change, each after what it names; then those that remove, each before it
- * @param others resources that are not in the file, as {@code schedule weekly}: they stay
+ * @param changes additions and updates in dependency order, then removals in reverse order
+ * @param others resources that are not in the file and are kept, such as {@code schedule weekly}
  */
 public record ApplyPlan(List<Change> changes, List<String> others) {
-    /** Copies the lists. */
     public ApplyPlan {
         changes = List.copyOf(changes);
         others = List.copyOf(others);
     }
 
-    /** What becomes of a resource. */
+    /** The kind of change. */
     public enum Verb {
-        /** It is new. */
         ADD("+"),
-        /** Some of its fields are others. */
         CHANGE("~"),
-        /** It goes. */
         REMOVE("-");
 
         private final String sign;
@@ -49,7 +45,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
             this.sign = sign;
         }
 
-        /** As it stands before a line. */
+        /** Returns the diff symbol that precedes the change when it is printed. */
         public String sign() {
             return sign;
         }
@@ -58,12 +54,11 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     /**
      * A change of one resource.
      *
-     * @param resource as it is to be written, with the version that it replaces; as it is, where it goes
-     * @param fields what becomes of each of its fields that changes
+     * @param resource the new value with the version that it replaces; for a removal, the current value
+     * @param fields the fields that change
      */
     public record Change(
             Verb verb, EditableResourceType kind, ResourceView resource, List<Difference> fields) {
-        /** Copies the list. */
         public Change {
             fields = List.copyOf(fields);
         }
@@ -78,17 +73,14 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
      */
     public record Difference(String key, String before, String after) {}
 
-    /** Whether the cluster state is as the file says. */
     public boolean isEmpty() {
         return changes.isEmpty();
     }
 
-    /** Changes of some kind, in their order. */
     public List<Change> of(Verb verb) {
         return changes.stream().filter(c -> c.verb() == verb).toList();
     }
 
-    /** All changes in one request. */
     public Requests.Changes request() {
         return new Requests.Changes(
                 changes.stream()
@@ -99,13 +91,12 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     }
 
     /**
-     * Compares a file with the cluster state.
+     * Compares a file with the current resources.
      *
-     * @param name of the file, for errors
-     * @param prune whether what stands in the cluster state alone is to go; of a type that the file has no section for, nothing
-     *     goes
-     * @param ids new identities
-     * @throws ConfigException with every entry that is wrong, or names what will not be there
+     * @param name the file's name, for errors
+     * @param prune whether to remove resources missing from the file; types with no entry in the file are never pruned
+     * @param ids supplies ids for new resources
+     * @throws ConfigException listing every invalid entry and dangling reference
      */
     public static ApplyPlan of(
             String name,
@@ -161,7 +152,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         return new ApplyPlan(changes, others);
     }
 
-    /** What one resource needs to become as some words say; empty when it is so. */
+    /** Returns the change that makes a resource match the entry; empty if it already does. */
     public static Optional<Change> change(
             Entry entry, Optional<ResourceView> known, Supplier<UUID> ids) {
         EditableResourceType kind = entry.kind();
@@ -220,7 +211,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                         fields));
     }
 
-    /** Names in the file that stand for nothing: the cluster state would refuse them, without the line. */
+    /** Finds references to missing resources. The server would reject them too, but without a line number. */
     private static List<ConfigException.Problem> dangling(
             ResourceYamlFile file, List<ResourceView> record, List<Change> removals) {
         Map<String, Set<String>> names = new HashMap<>();

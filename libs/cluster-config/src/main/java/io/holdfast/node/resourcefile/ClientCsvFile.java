@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * Several values in one cell have {@code ;} or a line break between them. Pure.
  */
 public final class ClientCsvFile {
-    /** Some 100,000 clients. */
+    /** Enough for about 100,000 clients. */
     public static final int MOST_CHARS = 16 << 20;
 
     private static final String NAME_COLUMN = "name";
@@ -32,7 +32,7 @@ public final class ClientCsvFile {
     private ClientCsvFile() {}
 
     /**
-     * Its clients, with the values of the cells that are not empty.
+     * Parses the clients, omitting empty cells.
      *
      * @param file its name, for messages
      * @param warnings notified of each line and column that is ignored
@@ -157,7 +157,7 @@ public final class ClientCsvFile {
         return columns;
     }
 
-    /** The same for {@code Run Limit}, {@code run_limit} and {@code --run-limit}. */
+    /** Normalizes a column title, so that {@code Run Limit}, {@code run_limit} and {@code --run-limit} are equal. */
     private static String columnKey(String title) {
         return Letters.lower(NOT_IN_COLUMN_KEY.matcher(title).replaceAll(""));
     }

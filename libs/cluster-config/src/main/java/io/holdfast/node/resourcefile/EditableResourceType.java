@@ -21,7 +21,6 @@ import java.util.UUID;
  * types: keys, operators, revocations and reports.
  */
 public enum EditableResourceType {
-    /** When jobs start. */
     SCHEDULE(
             Resource.Type.SCHEDULE,
             "schedules",
@@ -45,7 +44,6 @@ public enum EditableResourceType {
                     "perNetwork",
                     "N",
                     "Maximum concurrent backups per network: a /24, a /64, or the domain of a host name.")),
-    /** How long data is kept. */
     POLICY(
             Resource.Type.POLICY,
             "policies",
@@ -88,7 +86,6 @@ public enum EditableResourceType {
                     "quota",
                     "SIZE",
                     "Upload limit per client over 30 days, as in 500GB; or none. Data that a client has sent before and still has is not sent again.")),
-    /** Where backups go. */
     DEVICE(
             Resource.Type.DEVICE,
             "devices",
@@ -113,7 +110,6 @@ public enum EditableResourceType {
                     "rebuildAfter",
                     "TIME",
                     "How long a pool member may be away before the others rebuild its share from the other site, as in 12h; or never. Default: 1d.")),
-    /** Which backups there are. */
     CATALOG(
             Resource.Type.CATALOG,
             "catalogs",
@@ -124,14 +120,12 @@ public enum EditableResourceType {
                     "combined",
                     ResourceField.TRUTH,
                     "Whether it is the one at DR into which all others are replicated.")),
-    /** What stands for what at DR. */
     REPLICATION(
             Resource.Type.REPLICATION,
             "replication",
             "The Replication table: maps local addresses to their DR addresses.",
             "10.10.11.45 --remote 10.50.4.4",
             ResourceField.required("remote", "HOST[:PORT]", "Its address at DR.")),
-    /** How fast chunks go to the other site. */
     LINK(
             Resource.Type.LINK,
             "links",
@@ -146,7 +140,6 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "officeDays", "DAYS", "As in sun-thu or mon,wed. Default: mon-fri."),
             ResourceField.optional("zone", "ZONE", "Time zone of the office hours. Default: UTC.")),
-    /** What clients have in common. */
     GROUP(
             Resource.Type.GROUP,
             "groups",
@@ -161,7 +154,6 @@ public enum EditableResourceType {
                     "standInsOnly",
                     ResourceField.TRUTH,
                     "While DR is active, suspend its clients without a stand-in even if DR can reach them.")),
-    /** A system whose data is backed up. */
     CLIENT(
             Resource.Type.CLIENT,
             "clients",
@@ -250,7 +242,6 @@ public enum EditableResourceType {
                     "retired",
                     ResourceField.TRUTH,
                     "No longer backed up; its backups can be restored until they expire.")),
-    /** Whose data it is. */
     OWNER(
             Resource.Type.OWNER,
             "owners",
@@ -269,7 +260,6 @@ public enum EditableResourceType {
                     "PROGRAM",
                     "In the folder hooks of these clients' agents: makes a container or a machine of each restore test.")),
 
-    /** Whom to call. */
     CONTACT(
             Resource.Type.CONTACT,
             "contacts",
@@ -280,7 +270,6 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "site", "SITE", "The site that they can check: local or dr. Default: both.")),
 
-    /** Who is told what. */
     ALERT(
             Resource.Type.ALERT,
             "alerts",
@@ -337,16 +326,15 @@ public enum EditableResourceType {
                     "PLACE...",
                     "Data owners may have their own messages sent through this channel to a mail domain, or to URLs with this prefix: https://hooks.example.org/. May be repeated."));
 
-    /** Where an agent listens unless its address says otherwise. */
     public static final int AGENT_PORT = 3456;
 
-    /** The free field that keeps the comment above a resource in a file. */
+    /** The optional field that stores the YAML comment above a resource. */
     static final String COMMENT = "comment";
 
-    /** Begins the keys of people's own fields, in a file as {@code notes: {KEY: ...}}. */
+    /** The key prefix of user-defined fields, written in a file as {@code notes: {KEY: ...}}. */
     static final String NOTE = "notes.";
 
-    /** Begins the same in the cluster state. Every other free field is a program's: a client's keys are there. */
+    /** The prefix of user-defined fields in the cluster state. Other optional fields are internal, such as a client's keys. */
     private static final String KEPT_NOTE = "note.";
 
     /** The fields whose values are keywords, in any letter case. */
@@ -360,7 +348,7 @@ public enum EditableResourceType {
     private final String description;
     private final String example;
 
-    @SuppressWarnings("ImmutableEnumChecker") // made by List.of, of records
+    @SuppressWarnings("ImmutableEnumChecker") // an immutable list of records
     private final List<ResourceField> fields;
 
     EditableResourceType(
@@ -376,7 +364,7 @@ public enum EditableResourceType {
         this.fields = List.of(fields);
     }
 
-    /** The kind of a type; empty for what programs alone write. */
+    /** Returns the editable type for a resource type; empty if users cannot edit it. */
     public static Optional<EditableResourceType> of(Resource.Type type) {
         for (EditableResourceType kind : values()) {
             if (kind.type == type) {
@@ -386,39 +374,35 @@ public enum EditableResourceType {
         return Optional.empty();
     }
 
-    /** The type in the resource DB. */
     public Resource.Type type() {
         return type;
     }
 
-    /** Its section in a file: {@code clients}. */
+    /** Returns the name of the type's YAML section, such as {@code clients}. */
     public String section() {
         return section;
     }
 
-    /** One sentence about all of them. */
     public String description() {
         return description;
     }
 
-    /** Name and options of one, as in an example. */
+    /** Returns example command arguments, for help texts. */
     public String example() {
         return example;
     }
 
-    /** Its fields, in the order in which files and lists have them. */
+    /** Returns the fields in display order. */
     public List<ResourceField> fields() {
         return fields;
     }
 
-    /** {@code client db1}. */
+    /** Prefixes a resource name with its type, as in {@code client db1}. */
     public String called(String name) {
         return type.word() + " " + name;
     }
 
-    // ---------------------------------------------------------------- to words and back
-
-    /** What a resource says, by the keys of a file; without what is not set. */
+    /** Returns the resource's values by YAML key, omitting unset fields. */
     public Map<String, String> words(Resource resource) {
         Map<String, String> words = new LinkedHashMap<>();
         for (ResourceField field : fields) {
@@ -464,11 +448,11 @@ public enum EditableResourceType {
     }
 
     /**
-     * The resource that some words describe, with every field checked.
+     * Builds and validates a resource from field values.
      *
-     * @param words by the keys of a file; an empty one is not set
-     * @param comment lines for the reader; empty for none
-     * @param old the resource of which this is a change: what programs have written in it stays
+     * @param values by YAML key; an empty value means unset
+     * @param comment the YAML comment; empty for none
+     * @param old the resource being changed, whose internal fields are kept
      * @throws FormatException naming the resource and the field
      */
     public Resource resource(

@@ -8,11 +8,11 @@ import java.util.Optional;
 /**
  * The definition of a user-editable resource field.
  *
- * @param key its word in a file: {@code drAddress}
- * @param label what stands for its value in a help text: {@code HOST:PORT}; {@link #TRUTH} for true or false; one that ends
- *     with dots for a list, whose values stand in lines of their own
+ * @param key its YAML key, such as {@code drAddress}
+ * @param label the value's placeholder in help texts, such as {@code HOST:PORT}; {@link #BOOLEAN_LABEL} for a boolean; ends
+ *     with "..." for a list, which is stored one value per line
  * @param required whether a resource must have it
- * @param names the type of the resource that it names, if it names one
+ * @param referencedType the type of the resource that it refers to, if any
  * @param description one or two sentences
  */
 public record ResourceField(
@@ -21,7 +21,6 @@ public record ResourceField(
         boolean required,
         Optional<Resource.Type> names,
         String description) {
-    /** The label of what is true or false. */
     public static final String TRUTH = "true|false";
 
     static ResourceField required(String key, String label, String description) {
@@ -45,17 +44,15 @@ public record ResourceField(
         return new ResourceField(key, label, false, names, description);
     }
 
-    /** Whether it is true or false. */
     public boolean isTruth() {
         return label.equals(TRUTH);
     }
 
-    /** Whether it has several values. */
     public boolean isList() {
         return label.endsWith("...");
     }
 
-    /** As an option of a command: {@code --dr-address}. */
+    /** Returns the command-line option, such as {@code --dr-address}. */
     public String option() {
         return "--" + key.replaceAll("([A-Z])", "-$1").transform(Letters::lower);
     }

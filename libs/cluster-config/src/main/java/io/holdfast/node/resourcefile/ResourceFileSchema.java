@@ -9,7 +9,7 @@ import java.util.Map;
 public final class ResourceFileSchema {
     private ResourceFileSchema() {}
 
-    /** As a value to be printed in JSON. */
+    /** Builds the schema as nested maps, ready to be serialized as JSON. */
     public static Map<String, Object> of() {
         Map<String, Object> sections = new LinkedHashMap<>();
         for (EditableResourceType kind : EditableResourceType.values()) {

@@ -49,7 +49,6 @@ public record ResourceYamlFile(List<Entry> entries) {
     private static final int MAX_COMMENT = 2000;
     private static final Pattern SECOND_PATH = Pattern.compile("[ ,;]/");
 
-    /** Copies the list. */
     public ResourceYamlFile {
         entries = List.copyOf(entries);
     }
@@ -61,7 +60,7 @@ public record ResourceYamlFile(List<Entry> entries) {
      * @param name unique among its type
      * @param words its fields, by their keys
      * @param comment the lines above it
-     * @param line where it stands, 1-based
+     * @param line its line number, 1-based
      */
     public record Entry(
             EditableResourceType kind,
@@ -69,7 +68,6 @@ public record ResourceYamlFile(List<Entry> entries) {
             Map<String, String> words,
             String comment,
             int line) {
-        /** Copies the map in its order. */
         public Entry {
             words = java.util.Collections.unmodifiableMap(new LinkedHashMap<>(words));
         }
@@ -137,9 +135,9 @@ public record ResourceYamlFile(List<Entry> entries) {
         return warnings;
     }
 
-    /** The lines of comment directly above a line, without their signs; empty for none. */
+    /** Returns the comment lines directly above a line, without their {@code #}. */
     private static String above(List<String> lines, int line) {
-        int end = Math.min(line - 1, lines.size()); // YAML knows more ends of a line
+        int end = Math.min(line - 1, lines.size()); // YAML recognizes more line breaks than String.lines()
         int first = end;
         while (first > 0 && lines.get(first - 1).strip().startsWith("#")) {
             first--;
@@ -155,7 +153,7 @@ public record ResourceYamlFile(List<Entry> entries) {
                 .toList();
     }
 
-    /** {@code clients:} with nothing below it. */
+    /** Skips a key that has nothing below it, such as a bare {@code clients:}, and returns whether it did. */
     private static boolean isEmpty(YamlSection top, String key) {
         if (!top.isSection(key) && top.isBlank(key)) {
             top.skip(key);
@@ -204,12 +202,10 @@ public record ResourceYamlFile(List<Entry> entries) {
         return new Entry(kind, key, words, comment, section.lineOf(key));
     }
 
-    // ---------------------------------------------------------------- printing
-
     /**
-     * The file of some resources; what programs alone write is left out.
+     * Formats the user-editable resources as YAML.
      *
-     * @param header lines for the top
+     * @param header comment lines for the top of the file
      */
     public static String print(List<Resource> resources, List<String> header) {
         List<NodeTuple> sections = new ArrayList<>();
@@ -280,7 +276,7 @@ public record ResourceYamlFile(List<Entry> entries) {
                 : scalar(value, field.filter(ResourceField::isTruth).isPresent());
     }
 
-    /** The comment that a resource keeps; empty for none. */
+    /** Returns the YAML comment stored with a resource; empty if it has none. */
     public static String comment(ResourceView resource) {
         return resource.optional().getOrDefault(EditableResourceType.COMMENT, "");
     }
