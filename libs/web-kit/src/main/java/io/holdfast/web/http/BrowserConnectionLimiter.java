@@ -18,19 +18,19 @@ import io.netty.util.ReferenceCountUtil;
 
 /**
  * Limits the connections of a port that needs no client certificate. For its {@link ConnectionLimiter}, a connection has
- * authenticated once it has shown a session; until then it gets {@value #OF_STRANGER} answers, so that the limit on handshakes
+ * authenticated once it has shown a session; until then it gets {@value #OF_STRANGER} responses, so that the limit on handshakes
  * also limits anonymous requests. A connection carries one request at a time and has a {@link RequestDeadlineHandler}; {@link
  * RequestHeaderLimiter} and {@link TlsRecordLimiter} limit its memory and CPU time. Thread-safe.
  */
 public final class BrowserConnectionLimiter implements NettyServerCustomizer {
     static final int OF_STRANGER = 16;
 
-    /** Fewer than at other ports, since each may hold a request in the heap. */
+    /** Lower than on other ports, since each pending connection may hold a request in the heap. */
     private static final int MAX_PENDING = 256;
 
     private final HandshakeMemoryLimiter sent = new HandshakeMemoryLimiter();
 
-    /** A connection has shown a session, so no flood can evict it any more. */
+    /** Marks a connection that has presented a session, so that a flood of anonymous ones cannot evict it. */
     public static void welcome(Channel channel, String who) {
         HttpConnectionLimiter.authenticate(channel, who);
     }
@@ -50,7 +50,7 @@ public final class BrowserConnectionLimiter implements NettyServerCustomizer {
         TlsRecordLimiter.bound(channel);
     }
 
-    /** Cuts whoever asks before the last answer has begun, or sends what would have to be unpacked. */
+    /** Disconnects clients that pipeline requests, or send malformed, compressed or chunked ones. */
     private static final class OneAtATime extends ChannelDuplexHandler {
         private boolean asked;
         private int answers;
@@ -92,7 +92,7 @@ public final class BrowserConnectionLimiter implements NettyServerCustomizer {
             }
         }
 
-        /** Strangers write nothing into the log; nor does a browser that does not trust the certificate yet. */
+        /** Disconnects without logging, so that anonymous peers and certificate warnings cannot flood the log. */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             HttpConnectionLimiter.cut(context.channel());

@@ -20,7 +20,7 @@ public final class HandshakeMemoryLimiter {
 
     private final AtomicLong all = new AtomicLong();
 
-    /** Stands before the TLS of a connection until its handshake is over. */
+    /** Installs a byte counter in front of the TLS handler, until the handshake succeeds. */
     public void bound(ChannelPipeline pipeline) {
         SslHandler tls = pipeline.get(SslHandler.class);
         HandshakeCostLimiter.keepCheap(tls.engine());
@@ -35,7 +35,7 @@ public final class HandshakeMemoryLimiter {
                 });
     }
 
-    /** What it has let through counts until it is removed. */
+    /** Returns a handler whose bytes count towards the total until it is removed. */
     private ChannelHandler counter(HandshakeCostLimiter handshake) {
         return new ChannelInboundHandlerAdapter() {
             private long own;

@@ -20,7 +20,7 @@ public final class HttpConnectionLimiter {
 
     private HttpConnectionLimiter() {}
 
-    /** Puts an {@link Acceptor} before a listener, and has each connection bounded once its pipeline stands. */
+    /** Adds an {@link Acceptor} to a listener, and calls {@code installer} once a connection's pipeline is built. */
     public static NettyServerCustomizer customizer(
             NettyServerCustomizer all,
             Channel channel,
@@ -76,14 +76,14 @@ public final class HttpConnectionLimiter {
         return channel.attr(CONNECTION).get();
     }
 
-    /** The peer has shown a session or an invitation. Cuts the connection if that peer has too many. */
+    /** Records that the peer presented a session or an invitation. Disconnects it if it has too many connections. */
     public static void authenticate(Channel channel, String who) {
         if (!of(channel).authenticate(who, MAX_OF_PEER)) {
             cut(channel);
         }
     }
 
-    /** At once: {@code channel.close()} asks TLS, which waits for a peer that says nothing. */
+    /** Closes the socket directly. {@code channel.close()} goes through TLS, which would wait for an unresponsive peer. */
     public static void cut(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();

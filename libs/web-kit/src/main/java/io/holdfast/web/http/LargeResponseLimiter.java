@@ -15,21 +15,20 @@ public final class LargeResponseLimiter {
     private final Map<String, Semaphore> free =
             CacheBuilder.newBuilder().weakValues().<String, Semaphore>build().asMap();
 
-    /** Closed once, when the answer is made. */
+    /** Must be closed exactly once, when the response has been built. */
     public interface Permit extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** With the time for which a further request waits. */
     public LargeResponseLimiter(Duration patience) {
         this.patience = patience;
     }
 
     /**
-     * Waits for one.
+     * Waits for one of the user's permits.
      *
-     * @throws ApiException UNAVAILABLE when none comes
+     * @throws ApiException UNAVAILABLE on timeout
      */
     public Permit take(String person) {
         Semaphore own = free.computeIfAbsent(person, _ -> new Semaphore(EACH, true));

@@ -8,13 +8,11 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Limits the large request bodies that each user sends to one server: each is in the heap several times. Thread-safe. */
 public final class RequestBodyLimiter {
-    /** The most bytes of one body. */
     public static final int LARGEST = 1 << 20;
 
-    /** A body of no more bytes is not counted. */
+    /** Bodies up to this size do not count towards the limit. */
     public static final int SMALL = 8 << 10;
 
-    /** So much may one person send in a minute. */
     public static final int BYTES_A_MINUTE = 8 << 20;
 
     private final Map<String, AtomicLong> sent =
@@ -23,7 +21,7 @@ public final class RequestBodyLimiter {
                     .<String, AtomicLong>build()
                     .asMap();
 
-    /** Counts a body that is about to be read, and says whether it may be. */
+    /** Charges a body to the user's budget for this minute, and returns whether it may be read. */
     public boolean take(String person, long bytes) {
         if (bytes <= SMALL) {
             return true;

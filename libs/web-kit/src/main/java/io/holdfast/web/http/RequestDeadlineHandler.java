@@ -12,14 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Closes an HTTP/1.1 connection on which no whole request came within {@value #SECONDS} s, counted from
- * its beginning or the end of the last answer, however busily the peer sends. The answer itself may take
- * as long as it takes.
+ * its beginning or the end of the last answer, even if the peer keeps sending bytes. Responses have no deadline.
  */
 public final class RequestDeadlineHandler extends ChannelDuplexHandler {
-    /** Longer than the JDK's client keeps an idle connection (30 s), or it would ask in vain. */
+    /** Longer than the JDK client's idle timeout (30 s), so that it never reuses a connection that was closed here. */
     static final int SECONDS = 60;
 
-    /** Requests that came whole, without those that were answered. */
+    /** The number of fully received requests that have no response yet. */
     private int unanswered;
 
     private @Nullable Future<?> deadline;
@@ -52,7 +51,7 @@ public final class RequestDeadlineHandler extends ChannelDuplexHandler {
         var _ = context.write(message, promise);
     }
 
-    /** As in {@code 100 Continue}, which asks for the rest of the request. */
+    /** Whether the message is a 1xx response such as {@code 100 Continue}, which does not end the exchange. */
     private static boolean isInterim(Object message) {
         return message instanceof HttpResponse response
                 && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;

@@ -14,24 +14,23 @@ import io.netty.handler.codec.http.HttpUtil;
  * incomplete heads. One instance per connection.
  */
 public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
-    /** A browser sends some fifty, and a form in the query as many again. */
+    /** A browser sends about 50 parts, and a form in the query string about as many again. */
     private static final int MOST = 400;
 
     private int parts;
 
-    /** Bytes of a body that are yet to come. */
     private long body;
 
     private RequestHeaderLimiter() {}
 
-    /** Stands around the HTTP codec of a connection. */
+    /** Installs the limiter's handlers before and after the HTTP codec. */
     public static void bound(ChannelPipeline pipeline) {
         String codec = pipeline.context(HttpServerCodec.class).name();
         RequestHeaderLimiter head = new RequestHeaderLimiter();
         pipeline.addBefore(codec, null, head).addAfter(codec, null, head.new End());
     }
 
-    /** Hands a head on line by line, so that the codec tells where it ends. */
+    /** Forwards the request head line by line, so that the codec can signal exactly where it ends. */
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf read = (ByteBuf) message;
@@ -67,7 +66,7 @@ public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
         return bytes;
     }
 
-    /** Sees the end of each head. */
+    /** Resets the count at the end of each request head. */
     private final class End extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {

@@ -12,19 +12,19 @@ import java.util.concurrent.TimeUnit;
 /**
  * Limits the work that the JDK's TLS does by itself at a port that needs no client certificate. One record can hold three
  * thousand KeyUpdates, which take 50 ms and queue as many answers. So TLS gets one record at a time, and a peer that sends more
- * than a few without content is cut, and its address is charged. For one connection.
+ * than a few without content is disconnected, and its address is charged. For one connection.
  */
 public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
-    /** Before a connection has authenticated: many times what a handshake and a sign-in take. */
+    /** Many times the number of TLS records that a handshake and a sign-in need. */
     static final int MAX_ANONYMOUS_RECORDS = 256;
 
-    /** Of records without content: enough for the end of the handshake, close_notify and a few KeyUpdates. */
+    /** The budget for records without application data: enough for the handshake's end, close_notify and a few KeyUpdates. */
     private static final int MAX_EMPTY_BYTES = 512;
 
     /** A record without content counts as at least this many bytes. */
     private static final int MIN_EMPTY_BYTES = 64;
 
-    /** What the address is charged for a cut: twice the worst record. */
+    /** The CPU time charged to a disconnected peer's address: twice the cost of the worst record. */
     private static final long PENALTY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int HEADER_BYTES = 5;
@@ -36,7 +36,7 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
     private final ConnectionLimiter.Connection connection;
     private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
 
-    /** Bytes that the current record lacks, once its header is whole. */
+    /** Valid once the current record's header is complete. */
     private int left;
 
     private long record = 1;
@@ -67,7 +67,7 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Hands on what has arrived of one record. */
+    /** Forwards the available bytes of the current record, and no more. */
     private void pass(ChannelHandlerContext context, ByteBuf read) {
         int bytes = 0;
         while (header.hasRemaining() && bytes < read.readableBytes()) {
@@ -91,7 +91,8 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
     }
 
     private boolean mayGoOn() {
-        // Netty would find the end of any other record elsewhere than this class.
+        // Reject other record types and versions, which Netty would frame differently from this
+        // class.
         if (header.get(0) < FIRST_TYPE || header.get(0) > LAST_TYPE || header.get(1) != VERSION) {
             return false;
         }

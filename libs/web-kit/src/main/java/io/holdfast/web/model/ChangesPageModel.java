@@ -27,7 +27,7 @@ public record ChangesPageModel(
         BrowseApi.ChangeList list) {
     private static final int MOST_OFFERED = 200;
 
-    /** @param since the older backup's id; empty for the one before the newer */
+    /** Compares {@code newer} with the backup whose id is {@code since}, or with its predecessor if that is empty. */
     public static ChangesPageModel ask(
             NodeApi api, PieceView newer, String since, String folder, int skip) {
         String path = folder.isEmpty() ? newer.root() : folder;
@@ -83,12 +83,11 @@ public record ChangesPageModel(
                 };
     }
 
-    /** The backup from which a changed entry can be restored: as it was before, unless it is new. */
+    /** Returns the backup to restore a changed entry from: the older one, unless the entry was added. */
     public PieceView having(BrowseApi.PathChange change) {
         return change.kind().equals("added") ? newer : older;
     }
 
-    /** The next page, at the address of this one. */
     public String next(String address) {
         return PageLinks.to(
                 address,

@@ -6,10 +6,10 @@ import java.util.stream.Stream;
 
 /** A bar chart of days, in which height shows how good each day was. Pure. */
 public final class DailyStatusChart {
-    /** How many days a strip has in a list. */
+    /** The number of days that a chart shows in a list of clients. */
     public static final int DAYS = 28;
 
-    /** From one bar to the next. */
+    /** The horizontal distance between the starts of two bars, in SVG units. */
     public static final int STEP = 6;
 
     private DailyStatusChart() {}
@@ -34,12 +34,11 @@ public final class DailyStatusChart {
             this.words = words;
         }
 
-        /** Its class in the stylesheet. */
         public String look() {
             return look;
         }
 
-        /** All days of this kind as one path of SVG: fifty strips must not make a page large. */
+        /** Draws all days of this kind as one SVG path, which keeps a page with 50 charts small. */
         public String path(String days) {
             StringBuilder path = new StringBuilder();
             for (int i = days.indexOf(letter); i >= 0; i = days.indexOf(letter, i + 1)) {
@@ -49,12 +48,12 @@ public final class DailyStatusChart {
         }
     }
 
-    /** The last {@value #DAYS} of them. */
+    /** Returns the last {@value #DAYS} days of a string with one letter per day. */
     public static String recent(String days) {
         return days.substring(Math.max(0, days.length() - DAYS));
     }
 
-    /** What it shows, in words. */
+    /** Returns a text description of the chart. */
     public static String label(String days) {
         return Stream.of(Day.values())
                 .filter(day -> days.indexOf(day.letter) >= 0)

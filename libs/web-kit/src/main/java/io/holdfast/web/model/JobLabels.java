@@ -10,17 +10,16 @@ public final class JobLabels {
 
     private JobLabels() {}
 
-    /** Whether it has not ended. */
     public static boolean runs(Row job) {
         return job.outcome().equals("running");
     }
 
-    /** {@code full backup}, {@code restore}. */
+    /** Returns a label such as {@code full backup} or {@code restore}. */
     public static String kind(Row job) {
         return (job.level() + " " + job.kind()).strip();
     }
 
-    /** Of its badge. */
+    /** Returns the CSS class that colours the job's badge. */
     public static String tone(Row job) {
         return switch (job.outcome()) {
             case "running" -> "live";
@@ -32,7 +31,6 @@ public final class JobLabels {
         };
     }
 
-    /** On its badge. */
     public static String outcome(Row job) {
         return switch (job.outcome()) {
             case "both-sites" -> "copied to both sites";
@@ -41,7 +39,7 @@ public final class JobLabels {
         };
     }
 
-    /** How it stands, in a sentence. */
+    /** Describes the job's state in one sentence. */
     public static String title(Row job) {
         return switch (job.jobKind()) {
                     case LOG -> "WAL of ";
@@ -62,7 +60,7 @@ public final class JobLabels {
                 };
     }
 
-    /** A few words more: how far it is, or the beginning of what went wrong. */
+    /** Returns the progress of a running job, otherwise the start of its message or its warning count. */
     public static String note(Row job) {
         if (runs(job)) {
             return howFar(job);
@@ -73,7 +71,6 @@ public final class JobLabels {
         return brief(job.message());
     }
 
-    /** The beginning of a long text. */
     public static String brief(String text) {
         return text.length() > BRIEF ? text.substring(0, BRIEF) + "…" : text;
     }

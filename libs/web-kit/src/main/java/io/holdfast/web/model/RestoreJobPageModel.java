@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The model of the last restore steps: the dry run to review, or the restore itself. Pure.
  *
- * @param next id for the restore after a dry run: a form that is sent twice starts one
- * @param needsPassphrase whether that needs a grant which this node does not hold
+ * @param next the job id for the restore after a dry run, so that submitting the form twice starts only one
+ * @param needsPassphrase whether the restore needs a grant which this node does not hold
  * @param expectedBytes what the dry run of this restore has counted; 0 when unknown
  */
 public record RestoreJobPageModel(
@@ -25,7 +25,6 @@ public record RestoreJobPageModel(
         boolean needsPassphrase,
         long expectedBytes,
         @Nullable ApiException error) {
-    /** Rows on one page of any step of a restore. */
     public static final int ROWS = 50;
 
     private static final Pattern COUNTED =
@@ -41,7 +40,7 @@ public record RestoreJobPageModel(
      */
     public record Counted(
             long files, long bytes, long replaced, long kept, long free, String caution) {
-        /** The cluster state keeps these numbers in the job's message alone. Empty when an agent words it otherwise. */
+        /** Parses the job's message, the only place that stores these numbers. Empty if the agent words it differently. */
         static Optional<Counted> in(String message) {
             return COUNTED.matcher(message)
                     .results()
@@ -61,31 +60,29 @@ public record RestoreJobPageModel(
         }
     }
 
-    /** Whether the job only looks. */
     public boolean isDryRun() {
         return RestorePlan.output(job).has("dry-run");
     }
 
-    /** Whether it has no outcome yet. */
     public boolean isRunning() {
         return job.state() == JobView.State.OPEN;
     }
 
-    /** What the dry run has found. */
     public Optional<Counted> counted() {
         return Counted.in(job.message());
     }
 
-    /** Whether the restore would destroy something, or might. */
+    /** Whether the restore would overwrite files. Without dry-run counts, whether its mode allows that. */
     public boolean replaces() {
         return counted().map(c -> c.replaced > 0).orElse(plan.overwrite().replaces());
     }
 
     /**
-     * What the person has agreed to. Where the review has said that nothing is overwritten, nothing is, whatever has come since.
+     * Returns the plan that the user confirmed. If the review showed no overwrites, overwriting is turned off, in case files
+     * have appeared since.
      *
-     * @param confirmed whether the cluster's name was typed
-     * @throws ApiException USAGE when that is needed and missing
+     * @param confirmed whether the user typed the cluster's name
+     * @throws ApiException USAGE if the restore overwrites files and is not confirmed
      */
     public RestorePlan agreed(boolean confirmed) {
         if (replaces() && !confirmed) {
@@ -131,7 +128,6 @@ public record RestoreJobPageModel(
                         : "");
     }
 
-    /** What the button says that starts the restore. */
     public String button() {
         return "Restore"
                 + counted()

@@ -13,14 +13,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The selection and destination of a restore. Pure.
+ * The selection and destination of a restore.
  *
- * @param client name or id of the one that receives it
- * @param target folder there
+ * @param client the name or id of the target client
+ * @param target the destination folder on that client
  */
 public record RestorePlan(
         RestoreSelection selection, String client, String target, Overwrite overwrite) {
-    /** What a job does. The review shows this, and starts it: so it is the very thing that was tried, whoever made the link. */
+    /** Rebuilds the plan from a job rather than from the link, so that the review starts exactly what the dry run tested. */
     public static RestorePlan of(JobView job, PieceView piece) {
         Identifier output = output(job);
         return new RestorePlan(
@@ -38,7 +38,6 @@ public record RestorePlan(
         return RestoreSelection.below(selection.piece().root(), selection.folder());
     }
 
-    /** What the cluster is asked for it. */
     public Requests.Restore request(boolean dryRun, @Nullable UUID job, @Nullable String grant) {
         return new Requests.Restore(
                 selection.piece().piece(),
@@ -53,7 +52,7 @@ public record RestorePlan(
                 grant);
     }
 
-    /** The same at the command line. */
+    /** Returns the equivalent {@code holdfast restore} command. */
     public String command() {
         PieceView piece = selection.piece();
         List<String> words =

@@ -63,7 +63,7 @@ public record RestorePointChoices(
                 : Stream.concat(offered.stream(), Stream.of(named)).toList();
     }
 
-    /** A backup in a list of them. */
+    /** Formats a backup for a selection list: time, size and labels. */
     public static String label(PieceView backup) {
         return PageFormat.exact(backup.backupTime()) + ", " + details(backup);
     }

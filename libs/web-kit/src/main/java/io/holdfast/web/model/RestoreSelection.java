@@ -24,7 +24,7 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
             DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss", Locale.ROOT)
                     .withZone(ZoneId.systemDefault());
 
-    /** @throws ApiException USAGE when the folder is outside of the backup */
+    /** Throws a USAGE {@link ApiException} if the folder is outside the backup. */
     public RestoreSelection {
         names = List.copyOf(names);
         boolean isRoot = names.size() == 1 && join(folder, names.getFirst()).equals(piece.root());
@@ -36,7 +36,7 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
         }
     }
 
-    /** What the restore with this output restores. */
+    /** Rebuilds the selection from a restore job's output identifier. */
     static RestoreSelection of(PieceView piece, Identifier output) {
         String folder =
                 output.param("from").map(from -> join(piece.root(), from)).orElse(piece.root());
@@ -51,22 +51,19 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
                         .toList());
     }
 
-    /** A path in a folder. */
     public static String join(String folder, String name) {
         return folder.endsWith("/") ? folder + name : folder + "/" + name;
     }
 
-    /** The folder that an absolute path is in. */
     public static String parent(String path) {
         return path.substring(0, Math.max(1, path.lastIndexOf('/')));
     }
 
-    /** The last name of a path. */
     public static String name(String path) {
         return path.equals("/") ? path : path.substring(path.lastIndexOf('/') + 1);
     }
 
-    /** A path from a folder on; empty when it is not below it. */
+    /** Returns {@code path} relative to {@code folder}; empty if it is not below it. */
     public static String below(String folder, String path) {
         String above = join(folder, "");
         return path.startsWith(above) ? path.substring(above.length()) : "";
@@ -77,12 +74,11 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
         return names.size() == 1 ? join(folder, names.getFirst()) : folder;
     }
 
-    /** For a sentence. */
     public String what() {
         return names.size() > 1 ? names.size() + " items of " + folder : path();
     }
 
-    /** A new folder near the original. */
+    /** Suggests a new, timestamped target folder next to the original. */
     public String beside(Instant now) {
         RestoreSelection near = inPlace();
         String fresh = "restored-" + STAMP.format(now);
@@ -91,7 +87,7 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
                 : join(near.folder, fresh);
     }
 
-    /** The same from a folder that can be a target: a target is plain text, so it must have no spelled bytes. */
+    /** Rebases the selection on the nearest folder without escaped bytes, because a restore target must be plain text. */
     public RestoreSelection inPlace() {
         if (PathEscaper.readings(below(piece.root(), folder)).size() == 1) {
             return this;
@@ -106,17 +102,17 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
                 .inPlace();
     }
 
-    /** Absolute; none for the whole folder. */
+    /** Returns an empty list if the whole folder is selected. */
     List<String> paths() {
         return names.stream().map(name -> join(folder, name)).toList();
     }
 
-    /** The page on which it was chosen. */
+    /** Returns the link to the page for browsing and selecting files. */
     public String browseLink() {
         return PageLinks.to("/restore", "piece", piece.piece(), "path", path());
     }
 
-    /** The page that asks where to. Only its agent knows whether the root of a backup is a file, so that leads a step further back. */
+    /** Links to the destination page, or to the browse page if the backup's root may be a file, which only the agent knows. */
     public String whereLink() {
         return path().equals(piece.root()) && "1".equals(piece.optional().get("files"))
                 ? browseLink()

@@ -10,10 +10,10 @@ import java.util.List;
 
 /** Summarizes the roles of all nodes for a user. Pure. */
 public record SiteStatusSummary(StandingView view) {
-    /** A shorter silence is a restart, or an election. */
+    /** A site that is unreachable for less than this may just be restarting or electing a leader. */
     public static final Duration LOST = Duration.ofSeconds(30);
 
-    /** How the cluster stands; the first that fits. */
+    /** The overall state of the cluster. The first constant that applies is used. */
     public enum Phase {
         /** The active site is being changed. */
         MOVING,
@@ -21,23 +21,22 @@ public record SiteStatusSummary(StandingView view) {
         ACTIVE_SILENT,
         /** The site that was active does not know whether it still is. */
         WAITS,
-        /** Nobody gives orders: nodes start, elect, or are too few. */
+        /** There is no leader: nodes are starting, holding an election, or lack a quorum. */
         NO_LEADER,
         /** There is no other site. */
         ONE_SITE,
         /** No node of the passive site answers. */
         ALONE,
-        /** The passive site was active, and hands over what only it had. */
+        /** The formerly active site has returned, and is handing over data that only it had. */
         RETURNING,
-        /** It has done so, and had changes that somebody must look at. */
+        /** The returned site had changes that an operator must review and sign off. */
         UNSIGNED,
         /** The passive site answers, and is behind. */
         CATCHING_UP,
-        /** It acknowledges each write. */
+        /** The passive site is in sync and acknowledges each write. */
         LEVEL
     }
 
-    /** How the cluster stands. */
     public Phase phase() {
         if (has(active(), "DRAINING") || takesOver(active()) || takesOver(passive())) {
             return Phase.MOVING;
@@ -65,27 +64,23 @@ public record SiteStatusSummary(StandingView view) {
         return inSync() ? Phase.LEVEL : Phase.CATCHING_UP;
     }
 
-    /** The site that owns the epoch. */
     public Side active() {
         return view.active();
     }
 
-    /** The one that does not. */
     public Side passive() {
         return view.passive();
     }
 
-    /** The site of the node that answers. */
+    /** Returns the site of the node that serves this page. */
     public Side here() {
         return view.site().equals(active().site()) ? active() : passive();
     }
 
-    /** The other one. */
     public Side there() {
         return view.site().equals(active().site()) ? passive() : active();
     }
 
-    /** Whether DR owns the epoch. */
     public boolean atDr() {
         return active().site().equals("dr");
     }
@@ -95,33 +90,31 @@ public record SiteStatusSummary(StandingView view) {
         return passive().nodes().isEmpty();
     }
 
-    /** Whether there is a leader. */
     public boolean hasLeader() {
         return active().nodes().stream().anyMatch(StandingView.Node::leader);
     }
 
-    /** Whether the passive site acknowledges each write. A record that it has left may still say so. */
+    /** Whether the passive site acknowledges each write. Also checks its role, because the cluster state may be stale. */
     public boolean inSync() {
         return view.inSync() && has(passive(), "STANDBY");
     }
 
-    /** Whether both sites answer. */
     public boolean linked() {
         return !hasOneSite() && !isSilent(active()) && !isSilent(passive());
     }
 
-    /** Whether the active site became so without the other one. */
+    /** Whether the last change of the active site was a failover rather than a planned switchover. */
     public boolean tookOver() {
         StandingView.Change change = view.change();
         return change != null && !change.kind().equals("PLANNED");
     }
 
-    /** Whether this site stands by, nobody acts, and the other one has been silent for {@link #LOST}. */
+    /** Whether this site is on standby, there is no leader, and the other site has been silent for {@link #SITE_LOST_AFTER}. */
     public boolean isTimeToTakeOver() {
         return has(here(), "STANDBY") && !hasLeader() && silentSeconds(there()) >= LOST.toSeconds();
     }
 
-    /** {@code 4 min}; {@code at least 4 min} where that is how long this node has run. */
+    /** Formats how long a site has been unreachable, with "at least" if it has not answered since this node started. */
     public String silence(Side side) {
         return (side.heard() ? "" : "at least ") + PageFormat.span((double) silentSeconds(side));
     }
@@ -131,7 +124,6 @@ public record SiteStatusSummary(StandingView view) {
         return since == null ? 0 : (view.now().micros() - since.micros()) / 1_000_000;
     }
 
-    /** What a site is, in a word or two. */
     public String is(Side side) {
         boolean owns = side.equals(active());
         if (isSilent(side)) {
@@ -158,7 +150,7 @@ public record SiteStatusSummary(StandingView view) {
         return !hasLeader() ? "standing by" : view.inSync() ? "in sync" : "catching up";
     }
 
-    /** The tone of {@link #is}. */
+    /** Returns the CSS class that colours {@link #statusLabel}. */
     public String tone(Side side) {
         return switch (is(side)) {
             case "active" -> "live";
@@ -172,7 +164,6 @@ public record SiteStatusSummary(StandingView view) {
         return side.silentSince() != null;
     }
 
-    /** Whether it is in the midst of becoming active. */
     public static boolean takesOver(Side side) {
         return has(side, "SEALING", "PROMOTING");
     }
@@ -182,12 +173,11 @@ public record SiteStatusSummary(StandingView view) {
                 .anyMatch(n -> n.role() != null && List.of(roles).contains(n.role()));
     }
 
-    /** Within a sentence: {@code local}, {@code DR}. */
+    /** Returns the site's name for use within a sentence: {@code local} or {@code DR}. */
     public static String name(Side side) {
         return side.site().equals("dr") ? "DR" : "local";
     }
 
-    /** At the beginning of one. */
     public static String title(Side side) {
         return side.site().equals("dr") ? "DR" : "Local";
     }

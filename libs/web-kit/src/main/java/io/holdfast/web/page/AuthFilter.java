@@ -75,7 +75,6 @@ public abstract class AuthFilter<E extends WebExchange> {
         return exchange.reads() ? redirect(exchange) : exchange.stopWithoutToken();
     }
 
-    /** Adds the security headers. */
     @ResponseFilter
     @Order(0)
     public void seal(HttpRequest<?> request, MutableHttpResponse<?> response) {

@@ -32,7 +32,10 @@ public final class DownloadResponse extends InputStream {
         this.id = id;
     }
 
-    /** Whether a page offers downloads of this backup. A node of 0.2 has none. If no node answers it does, and the attempt says why. */
+    /**
+     * Whether to show download links for this backup. False on 0.2 nodes. True if no node answers, so that clicking shows the
+     * error.
+     */
     public static boolean isOffered(BrowseApi api, UUID piece) {
         try {
             return api.downloadable(piece).allowed();
@@ -41,11 +44,11 @@ public final class DownloadResponse extends InputStream {
         }
     }
 
-    /** @param path below the backup's root */
+    /** Starts downloading {@code path}, which is relative to the backup's root. */
     public static HttpResponse<?> of(BrowseApi api, UUID piece, String path) {
         BrowseApi.Download download = api.startDownload(new BrowseApi.DownloadRequest(piece, path));
         DownloadResponse body = new DownloadResponse(api, download.id());
-        body.fetch(); // an early failure can still be a page
+        body.fetch(); // fetch now, so that an early failure can still show an error page
         return HttpResponse.ok(
                         new StreamedFile(
                                 body,
@@ -73,7 +76,7 @@ public final class DownloadResponse extends InputStream {
             }
             return block;
         } catch (ApiException e) {
-            LOG.warn("A download ends after {} bytes: {}", fetched, e.getMessage());
+            LOG.warn("Download failed after {} bytes: {}", fetched, e.getMessage());
             throw new IOException(e.getMessage(), e);
         }
     }

@@ -18,13 +18,13 @@ public final class ErrorPages {
     private ErrorPages() {}
 
     /**
-     * What it says.
+     * The content of an error page.
      *
-     * @param framed whether menu and site line can be shown around it
+     * @param framed whether the menu and the site status can be shown around it
      */
     public record Shown(String title, String what, String next, boolean framed) {}
 
-    /** The first words about a request that has no result: what is certainly not done, and what may be, stay apart. */
+    /** Returns the page title, which distinguishes a request that had no effect from one whose outcome is unknown. */
     public static String title(ApiException e) {
         if (e.isWaiting()) {
             return "That waits for a second person";
@@ -39,9 +39,9 @@ public final class ErrorPages {
     }
 
     /**
-     * The page for what was thrown.
+     * Renders the error page for an exception.
      *
-     * @param server whose log gets a bug: {@code node l1}
+     * @param server the server whose log has the details of a bug, such as {@code node l1}
      */
     public static HttpResponse<?> answer(WebExchange visit, Throwable thrown, String server) {
         for (Throwable cause : Throwables.getCausalChain(thrown)) {
@@ -65,7 +65,7 @@ public final class ErrorPages {
                 return notFound(visit);
             }
         }
-        // Strangers write nothing into the log.
+        // Debug level for anonymous requests, so that they cannot flood the log.
         (visit.isSignedIn() ? LOG.atError() : LOG.atDebug())
                 .setCause(thrown)
                 .log("Page {} has failed", visit.request().getUri().getRawPath());
@@ -76,7 +76,6 @@ public final class ErrorPages {
                 "The log of " + server + " has the details.");
     }
 
-    /** The page for an address that nothing has. */
     public static HttpResponse<?> notFound(WebExchange visit) {
         return visit.problem(
                 HttpStatus.NOT_FOUND,

@@ -26,10 +26,11 @@ import java.util.function.Consumer;
  */
 public record HttpsCertificate(SslContext tls) {
     /**
-     * Chooses it.
+     * Loads the company's certificate if it is usable, otherwise the server's own, so that a bad file never takes the console
+     * down.
      *
-     * @param folder may hold the company's {@code cert.pem}, with its issuers after it, and {@code key.pem}, not encrypted
-     * @param problem told why the company's is not used; the worst day must not be without a console for that
+     * @param folder may hold {@code cert.pem}, followed by its issuers, and an unencrypted {@code key.pem}
+     * @param warnings receives the reason if the company's certificate is not usable
      */
     public static HttpsCertificate of(Path folder, TlsMaterial own, Consumer<String> problem)
             throws IOException {

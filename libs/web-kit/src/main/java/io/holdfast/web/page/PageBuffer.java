@@ -23,11 +23,14 @@ public final class PageBuffer extends OutputStream {
 
     /** A template with its values. */
     public interface Rendering {
-        /** Writes the whole page. */
         void to(Writer out) throws IOException;
     }
 
-    /** In UTF-8. @throws ApiException REFUSED when it is too large */
+    /**
+     * Renders a page as UTF-8.
+     *
+     * @throws ApiException REFUSED if it is too large
+     */
     static byte[] of(Rendering rendering) {
         PageBuffer page = new PageBuffer();
         try (Writer out = new OutputStreamWriter(page, StandardCharsets.UTF_8)) {

@@ -24,17 +24,17 @@ public final class PageFormat {
                 .withZone(ZoneId.systemDefault());
     }
 
-    /** {@code 12,345}. */
+    /** Formats a number as in {@code 12,345}; a negative one as {@code unknown}. */
     public static String count(long number) {
         return number < 0 ? "unknown" : String.format(Locale.ROOT, "%,d", number);
     }
 
-    /** {@code 1 client}, {@code 2 clients}. */
+    /** Formats a count with its noun, as in {@code 1 client} or {@code 2 clients}. */
     public static String count(long number, String noun) {
         return count(number) + " " + noun + (number == 1 ? "" : "s");
     }
 
-    /** {@code 2.9 s}, {@code 40 s}, {@code 6 min}, {@code 6 h 22 min}, {@code 19 days}. */
+    /** Formats a duration as in {@code 2.9 s}, {@code 6 h 22 min} or {@code 19 days}. */
     public static String span(double seconds) {
         long whole = Math.round(Math.max(0, seconds));
         if (seconds > 0 && seconds < 10 && seconds != (double) whole) {
@@ -60,22 +60,21 @@ public final class PageFormat {
                 : ago > 0 ? span((double) ago) + " ago" : "in " + span((double) -ago);
     }
 
-    /** {@code 3 Dec 2026, 22:00}. */
+    /** Formats a time as in {@code 3 Dec 2026, 22:00}. */
     public static String date(Moment at) {
         return DATE.format(instant(at));
     }
 
-    /** {@code 2026-12-03 22:00:00 CET}. */
+    /** Formats a time as in {@code 2026-12-03 22:00:00 CET}. */
     public static String exact(Moment at) {
         return EXACT.format(instant(at));
     }
 
-    /** {@code 22:00:00 CET}. */
+    /** Formats a time as in {@code 22:00:00 CET}. */
     public static String clock(Instant at) {
         return CLOCK.format(at);
     }
 
-    /** The same point in time. */
     public static Instant instant(Moment at) {
         return Instant.EPOCH.plus(at.micros(), ChronoUnit.MICROS);
     }

@@ -32,22 +32,20 @@ public final class PageLinks {
         return path + query;
     }
 
-    /** Any text as one part of an address. */
     public static String part(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    /** The page of a client. */
     public static String client(String name) {
         return "/clients/" + part(name);
     }
 
-    /** A path that somebody has sent, if it stays in this console; else that of the first page. */
+    /** Returns the path if it stays on this server, otherwise {@code /}. Prevents open redirects. */
     public static String local(String path) {
         return LOCAL.matcher(path).matches() ? path : "/";
     }
 
-    /** {@code holdfast} with these words, safe to paste into a shell. */
+    /** Builds a {@code holdfast} command line that is safe to paste into a shell. */
     public static String command(String... words) {
         return Stream.of(words)
                 .map(TerminalEscaper::quoted)

@@ -25,10 +25,10 @@ public final class PageServer implements AutoCloseable {
     }
 
     /**
-     * Starts a server of pages.
+     * Starts the server.
      *
-     * @param enabled the property that their beans require
-     * @param taken what is said when the port is
+     * @param enablingProperty the property that activates its page beans
+     * @param startupError the message prefix if the server cannot start, as when the port is in use
      */
     public static PageServer serve(String enabled, String taken, Endpoint at, Object... beans)
             throws IOException {
@@ -50,7 +50,8 @@ public final class PageServer implements AutoCloseable {
     private static Map<String, Object> settings(String enabled, Endpoint at) {
         return Map.ofEntries(
                 Map.entry(enabled, true),
-                // Entrance judges origins; Micronaut would refuse every form at a loopback address.
+                // AuthFilter checks origins; Micronaut's own check would refuse every form at a
+                // loopback address.
                 Map.entry("micronaut.server.cors.localhost-pass-through", true),
                 Map.entry("micronaut.server.host", at.host()),
                 Map.entry("micronaut.server.ssl.enabled", true),
@@ -58,16 +59,16 @@ public final class PageServer implements AutoCloseable {
                 Map.entry("micronaut.server.max-request-size", RequestBodyLimiter.LARGEST),
                 Map.entry("micronaut.server.netty.max-initial-line-length", MAX_HEAD_BYTES),
                 Map.entry("micronaut.server.netty.max-header-size", MAX_HEAD_BYTES),
-                // The length of a compressed page would tell of the secrets in it.
+                // No compression: the length of a compressed page leaks the secrets in it (BREACH).
                 Map.entry("micronaut.server.netty.compression-threshold", -1),
-                // Strangers' handshakes get one processor at most.
+                // One event loop, so that anonymous handshakes use at most one core.
                 Map.entry("micronaut.netty.event-loops.default.num-threads", 1),
                 Map.entry("micronaut.netty.event-loops.default.shutdown-quiet-period", "0s"),
                 Map.entry("micronaut.server.server-header", "holdfast"),
                 Map.entry("endpoints.all.enabled", false));
     }
 
-    /** What it serves to those who are signed in alone, as in {@code POST /jobs/{id}/cancel}; sorted. */
+    /** Lists the routes that require a session, sorted, as in {@code POST /jobs/{id}/cancel}. */
     public List<String> routes() {
         return server.getApplicationContext()
                 .getBean(Router.class)
@@ -79,7 +80,6 @@ public final class PageServer implements AutoCloseable {
                 .toList();
     }
 
-    /** Cuts all connections. */
     @Override
     public void close() {
         server.stop();

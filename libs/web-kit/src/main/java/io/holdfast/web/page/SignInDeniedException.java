@@ -6,7 +6,6 @@ public final class SignInDeniedException extends Exception {
 
     private final boolean early;
 
-    /** After what was typed has been judged. */
     public SignInDeniedException(String message) {
         this(message, false);
     }
@@ -16,7 +15,7 @@ public final class SignInDeniedException extends Exception {
         this.early = early;
     }
 
-    /** Whether nothing was judged, because there were too many tries. */
+    /** Whether the credentials were not even checked, because there were too many attempts. */
     public boolean isEarly() {
         return early;
     }

@@ -15,12 +15,12 @@ public final class SignInForms {
         return request.getCookies().findCookie(name).map(Cookie::getValue).orElse("");
     }
 
-    /** Lax, so that it comes along from a mail and from the provider; forms have their own proof. */
+    /** Uses SameSite=Lax, so that links from mail and SSO redirects carry the cookie. Forms have a CSRF token. */
     public static Cookie cookie(String name, String value) {
         return Cookie.of(name, value).path("/").secure(true).httpOnly(true).sameSite(SameSite.Lax);
     }
 
-    /** The new password of a form, which has it twice. */
+    /** Returns the form's new password, after checking that both entries match. */
     public static String chosen(WebExchange visit) throws SignInDeniedException {
         if (!visit.field("new").equals(visit.field("again"))) {
             throw new SignInDeniedException("The two new passwords differ.");
@@ -28,14 +28,13 @@ public final class SignInForms {
         return visit.field("new");
     }
 
-    /** A second factor that is to be scanned; {@code error} may be empty. */
+    /** The QR code for enrolling a second factor; {@code error} may be empty. */
     public record Scan(PortalApi.Draft draft, QrCode code, String error) {
-        /** With the code of a draft. */
         public Scan(PortalApi.Draft draft, String error) {
             this(draft, QrCode.encodeText(draft.uri(), QrCode.Ecc.MEDIUM), error);
         }
 
-        /** The dark squares, as a path of SVG. */
+        /** Returns the QR code's dark modules as an SVG path. */
         public String path() {
             StringBuilder path = new StringBuilder();
             for (int y = 0; y < code.size; y++) {

@@ -41,14 +41,12 @@ public final class StaticAssets {
         }
     }
 
-    /** Where a page finds one. */
     public static String of(String name) {
         return "/assets/" + name + "?" + Objects.requireNonNull(ALL.get(name), name).sum;
     }
 
     private StaticAssets() {}
 
-    /** The answer to a request for one. */
     public static HttpResponse<?> answer(String name) {
         Asset asset = ALL.get(name);
         return asset == null

@@ -39,32 +39,26 @@ public abstract class WebExchange {
     private final Map<String, List<String>> fields = new LinkedHashMap<>();
     private byte[] body = {};
 
-    /** Of a request whose body has not been read. */
     protected WebExchange(HttpRequest<?> request) {
         this.request = request;
     }
 
-    /** False on {@link PublicRoute} routes alone. */
+    /** Always true in a controller, except on a {@link PublicRoute}. */
     public abstract boolean isSignedIn();
 
-    /** What each form sends back in its field {@code csrf}. */
+    /** Returns the token that each form must send back in its {@code csrf} field. */
     public abstract String csrf();
 
-    /** The server's time. */
     public abstract Instant now();
 
     /** A page that says what went wrong, and what to do next. */
     public abstract MutableHttpResponse<?> problem(
             HttpStatus code, String title, String what, String next);
 
-    // ---------------------------------------------------------------- whether it may count
-
-    /** Whether it asks for a page, and changes nothing. */
     public boolean reads() {
         return request.getMethod() == HttpMethod.GET || request.getMethod() == HttpMethod.HEAD;
     }
 
-    /** Whether its route needs no session. */
     public boolean isOpen() {
         return RouteAttributes.getRouteInfo(request)
                 .filter(route -> route.getAnnotationMetadata().hasAnnotation(PublicRoute.class))
@@ -84,7 +78,6 @@ public abstract class WebExchange {
         return origin != null && !origin.equals("https://" + request.getHeaders().get("Host"));
     }
 
-    /** The answer to such a form. */
     public HttpResponse<?> refuseForged() {
         return problem(
                 HttpStatus.FORBIDDEN,
@@ -110,7 +103,7 @@ public abstract class WebExchange {
                 : Optional.empty();
     }
 
-    /** The refusal of a form that lacks the token of its session; empty when it has it. */
+    /** Returns a 403 response if the form lacks its session's CSRF token; otherwise empty. */
     public Optional<HttpResponse<?>> stopWithoutToken() {
         return MessageDigest.isEqual(
                         csrf().getBytes(StandardCharsets.UTF_8),
@@ -124,7 +117,6 @@ public abstract class WebExchange {
                                 "Go back, load the page again, and repeat it."));
     }
 
-    /** Adds the headers that every response has. */
     public static void seal(MutableHttpResponse<?> response) {
         response.header("Content-Security-Policy", POLICY)
                 .header("X-Content-Type-Options", "nosniff")
@@ -135,9 +127,7 @@ public abstract class WebExchange {
         }
     }
 
-    // ---------------------------------------------------------------- what was sent
-
-    /** Takes the body, and reads the fields of query and form. */
+    /** Stores the body and parses the query and form fields. */
     public void read(byte[] sent) {
         body = sent;
         decode(Objects.requireNonNullElse(request.getUri().getRawQuery(), ""));
@@ -165,23 +155,21 @@ public abstract class WebExchange {
         }
     }
 
-    /** The request itself. */
     public HttpRequest<?> request() {
         return request;
     }
 
-    /** What was sent with it; not to be changed. */
+    /** Returns the raw request body, which callers must not modify. */
     public byte[] body() {
         return body;
     }
 
-    /** Path and query, as they were asked for. */
     public String address() {
         URI uri = request.getUri();
         return uri.getRawPath() + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery());
     }
 
-    /** A field of the form, or else of the query, as it was typed; empty where there is none. */
+    /** Returns a form or query field's first value, untrimmed; an empty string if it is absent. */
     public String field(String name) {
         return fields(name).stream().findFirst().orElse("");
     }
@@ -191,12 +179,12 @@ public abstract class WebExchange {
         return fields.getOrDefault(name, List.of());
     }
 
-    /** Whether an open page asks for its live parts, and nobody has clicked. */
+    /** Whether this is an open page's automatic refresh rather than a user action. */
     public boolean isRefresh() {
         return request.getHeaders().contains("Holdfast-Refresh");
     }
 
-    /** What {@link #done} has said on the way here; else empty. */
+    /** Returns the message left by {@link #redirectWithToast}, or an empty string. */
     public String toast() {
         try {
             return isRefresh()
@@ -210,9 +198,7 @@ public abstract class WebExchange {
         }
     }
 
-    // ---------------------------------------------------------------- answers
-
-    /** A whole page, which has shown its toast. */
+    /** Renders a full page, and clears the toast cookie once its message is shown. */
     protected MutableHttpResponse<?> html(PageBuffer.Rendering page) {
         MutableHttpResponse<?> answer =
                 HttpResponse.ok(PageBuffer.of(page)).contentType("text/html; charset=utf-8");
@@ -227,7 +213,6 @@ public abstract class WebExchange {
                         .header("Location", PageLinks.local(path));
     }
 
-    /** Redirects after a success, and shows a toast on the next page. */
     public MutableHttpResponse<?> done(String path, String toast) {
         String brief = toast.length() > MAX_TOAST ? toast.substring(0, MAX_TOAST) + "…" : toast;
         return go(path).cookie(toastCookie(URLEncoder.encode(brief, StandardCharsets.UTF_8), 60));
