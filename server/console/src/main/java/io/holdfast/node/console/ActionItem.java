@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * A problem from {@code status} in a page's words, with a button in place of its command. Pure.
+ * A problem from {@code status}, reworded for a page, with a button in place of its command. Pure.
  *
  * @param page where the user can resolve it
  */
@@ -21,7 +21,7 @@ public record ActionItem(String text, String button, String page) {
             Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\dZ");
     private static final Pattern JOB = Pattern.compile("holdfast jobs [0-9a-f-]{36}");
 
-    /** What a terminal is told, and what a page says there. */
+    /** Patterns of command-line wording, each with its replacement on a page. */
     private static final List<Map.Entry<Pattern, String>> WORDS =
             List.of(
                     say(" \\((holdfast[a-z ]+|--[a-z-]+)\\)", ""),
@@ -44,7 +44,6 @@ public record ActionItem(String text, String button, String page) {
         return Map.entry(Pattern.compile(terminal), page);
     }
 
-    /** Of one line of the status. */
     public static ActionItem of(Need need) {
         String text = plain(need.what());
         if (JOB.matcher(need.next()).matches()) {
@@ -93,7 +92,7 @@ public record ActionItem(String text, String button, String page) {
         return words.substring(words.lastIndexOf(' ') + 1);
     }
 
-    /** The line alone. What stands in quotes is somebody's own words, and stays. */
+    /** Rewords a status line for a page. Text from the first quotation mark on is user input, and stays unchanged. */
     public static String plain(String line) {
         int quote = line.contains("\"") ? line.indexOf('"') : line.length();
         String ours = TIME.matcher(line.substring(0, quote)).replaceAll(time -> date(time.group()));

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  */
 @Singleton
 final class AnswerCache {
-    /** An answer that is so much older than wanted is not shown any more. */
+    /** How far past its maximum age an answer may be, and still be shown without a long wait for a new one. */
     static final Duration USELESS = Duration.ofMinutes(1);
 
-    /** So long an answer lasts of which only the clock moves anything: "the last 24 hours". */
+    /** The maximum age of an answer whose inputs are unchanged, since periods such as "the last 24 hours" still move. */
     static final Duration KEPT = Duration.ofMinutes(1);
 
-    /** So long after the cluster state the catalogs have heard of a change. */
+    /** How long a change of the cluster state takes to reach the catalogs. */
     static final Duration SETTLES = Duration.ofSeconds(5);
 
-    /** While the cluster state keeps changing, an open page has a question asked for a three-hundredth of the time, and at least so often. */
+    /** Caps the pause between background reloads while the cluster state keeps changing: 300 times the query's duration. */
     static final Duration LONGEST_PAUSE = KEPT;
 
     private static final Duration FIRST = Duration.ofSeconds(15);
@@ -51,10 +51,10 @@ final class AnswerCache {
     }
 
     /**
-     * An answer that is no older than {@code fresh}, or the last one where a new one takes longer than {@code patience}.
+     * Returns an answer no older than {@code maxAge}, or the previous one if loading takes longer than {@code maxWait}.
      *
-     * @param question names what {@code ask} asks, and so its type
-     * @throws ApiException as {@code ask} does; UNAVAILABLE while there is no answer yet
+     * @param queryKey identifies the query of {@code loader}, and so its result type
+     * @throws ApiException from {@code loader}; UNAVAILABLE while there is no answer yet
      */
     @SuppressWarnings("unchecked")
     <T> CachedAnswer<T> get(
@@ -89,18 +89,18 @@ final class AnswerCache {
     }
 
     /**
-     * What is wanted of the answer to a question.
+     * How fresh a cached answer must be.
      *
-     * @param fresh how old it may be, before the question is asked again
-     * @param changed one of before is behind
+     * @param maxAge the age at which the query is repeated
+     * @param changedAt when the query's inputs last changed; an earlier answer is outdated
      */
     record Wanted(Duration fresh, Instant changed) {}
 
     /**
-     * For a question whose answer changes only with something else.
+     * Returns how fresh an answer must be, for a query whose result changes only with its inputs.
      *
-     * @param basis that something, as it is now
-     * @param urgent whether somebody waits for the page
+     * @param inputs the current value of those inputs
+     * @param urgent whether a user is waiting for the page
      */
     Wanted wanted(String person, String question, Object basis, boolean urgent) {
         Slot slot = slots.computeIfAbsent(new Key(person, question), _ -> new Slot());
@@ -117,7 +117,7 @@ final class AnswerCache {
         return Duration.between(answer.at(), clock.instant()).abs().compareTo(than) < 0;
     }
 
-    /** A person has changed something, and expects to see it. */
+    /** Drops a user's cached answers, so that the user sees a change just made. */
     void forget(String person) {
         slots.keySet().removeIf(key -> key.person().equals(person));
     }
@@ -128,7 +128,7 @@ final class AnswerCache {
         private @Nullable CompletableFuture<CachedAnswer<?>> asked;
         private @Nullable CachedAnswer<Object> basis;
 
-        /** When the basis was first seen as it is now. */
+        /** Records the current inputs, and returns when they last changed. */
         synchronized Instant changed(Object now) {
             if (basis == null || !basis.value().equals(now)) {
                 basis = new CachedAnswer<>(now, clock.instant());

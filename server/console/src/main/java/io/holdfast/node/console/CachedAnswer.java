@@ -2,9 +2,5 @@ package io.holdfast.node.console;
 
 import java.time.Instant;
 
-/**
- * A cached answer with its age.
- *
- * @param at when it was asked for
- */
+/** A cached answer, with the time at which it was requested. */
 public record CachedAnswer<T>(T value, Instant at) {}

@@ -27,23 +27,19 @@ public final class CommandRun {
     private static final int RESULT_CHARS = 4 << 20;
     private static final int NOTE_CHARS = 1 << 20;
 
-    /** The state of a run. */
     public enum State {
-        /** It has not ended. */
         RUNNING("live", "running"),
-        /** All of it. */
         DONE("good", "done"),
-        /** Its output names what was left out, or what needs attention. */
+        /** Done with warnings: the output names what was left out or needs attention. */
         REMARKS("warn", "done, with warnings"),
-        /** It has said what it would do, and stopped. */
+        /** The command printed what it would do, and stopped for confirmation. */
         UNCONFIRMED("warn", "needs your confirmation"),
         /** Awaiting two-person approval. */
         WAITING("warn", "waits for a second person"),
-        /** Certainly not done. */
+        /** The command was refused, and changed nothing. */
         REFUSED("bad", "refused"),
-        /** May have been done. */
+        /** The command may or may not have taken effect. */
         UNKNOWN("warn", "the outcome is not known"),
-        /** Its output says how. */
         FAILED("bad", "failed");
 
         private final String tone;
@@ -54,17 +50,15 @@ public final class CommandRun {
             this.words = words;
         }
 
-        /** Its colour. */
         public String tone() {
             return tone;
         }
 
-        /** For display. */
         public String words() {
             return words;
         }
 
-        /** Whether its form is shown again. */
+        /** Whether the command's form is shown again in this state. */
         public boolean asksAgain() {
             return this == UNCONFIRMED || this == REFUSED || this == FAILED;
         }
@@ -80,7 +74,7 @@ public final class CommandRun {
         }
     }
 
-    /** What is run. It ends when its thread is interrupted. */
+    /** The body of a run. Must end when its thread is interrupted. */
     interface Work {
         State run(PrintWriter out, PrintWriter err) throws IOException;
     }
@@ -128,13 +122,13 @@ public final class CommandRun {
             }
             out.close();
             err.close();
-            thread = null; // and with it the secrets
+            thread = null; // releases the secrets that the thread references
             state = end;
             ended.countDown();
         }
     }
 
-    /** Does what Ctrl-C does. */
+    /** Interrupts the command, as Ctrl-C does. */
     public void stop() {
         stopped = true;
         Optional.ofNullable(thread).ifPresent(Thread::interrupt);
@@ -146,7 +140,7 @@ public final class CommandRun {
         return state;
     }
 
-    /** Who has other rights now is not shown what the old ones could see. */
+    /** Whether the user started this run with the same rights as now: output must not outlive the right to see it. */
     boolean isOf(Caller person) {
         return owner.id().equals(person.id()) && owner.rights().equals(person.rights());
     }
@@ -158,55 +152,48 @@ public final class CommandRun {
                 + values.values().stream().mapToInt(String::length).sum();
     }
 
-    /** Random. */
     public String id() {
         return id;
     }
 
-    /** Which command. */
     public CommandFormSpec offer() {
         return command;
     }
 
-    /** As for a shell. */
     public String line() {
         return line;
     }
 
-    /** What was filled in. */
     public Map<String, String> values() {
         return values;
     }
 
-    /** The current state. */
     public State state() {
         return state;
     }
 
-    /** Its standard output. */
     public String result() {
         return out.toString();
     }
 
-    /** Its messages, and its progress. */
+    /** Returns the command's messages and progress. */
     public String notes() {
         return err.toString();
     }
 
-    /** Whether it has written more than is kept. */
     public boolean isCut() {
         return out.isCut() || err.isCut();
     }
 
-    /** Its page, from which a button leads back to that path, unless that is empty. */
+    /** Returns the URL of this run's page, which has a button to {@code returnPath} unless that is empty. */
     public String address(String back) {
         return PageLinks.to(CommandRunner.path(command), "run", id, "back", back);
     }
 
     /**
-     * What it has printed with {@code --json}.
+     * Parses the output of a command that ran with {@code --json}.
      *
-     * @throws ApiException with what it has said instead; UNKNOWN while it runs
+     * @throws ApiException the error that the command printed; UNKNOWN while it runs
      */
     public <T> T json(Class<T> type) {
         State now = state;
@@ -220,7 +207,7 @@ public final class CommandRun {
                 return type.cast(ApiJson.read(result(), type));
             }
         } catch (JsonProcessingException _) {
-            // Not with its message, which quotes the output.
+            // The parser's message is dropped, because it quotes the output.
         }
         throw new ApiException(
                 ApiException.Kind.UNKNOWN,

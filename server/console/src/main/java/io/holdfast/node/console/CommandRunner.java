@@ -31,25 +31,24 @@ public final class CommandRunner {
     private static final Duration LONGEST = Duration.ofHours(1);
     private static final Duration KEPT = Duration.ofMinutes(30);
 
-    /** Most commands have ended by then, and their page need not be loaded twice. */
+    /** Most commands end within this time, so their page need not be loaded twice. */
     private static final Duration QUICK = Duration.ofSeconds(3);
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    /** The oldest first. */
+    /** Running and retained runs, oldest first. Guarded by {@code this}. */
     private final List<CommandRun> runs = new ArrayList<>();
 
-    /** The address of a command's form. */
     public static String path(CommandFormSpec command) {
         return "/do/" + command.words().replace(' ', '/');
     }
 
-    /** Whether the command with these words is offered to the person. The node still authorizes each of its calls. */
+    /** Whether the named command is offered to the user. The node still authorizes each of its calls. */
     public static boolean may(ConsoleRequest visit, String words) {
         return CommandFormSpec.find(words).filter(o -> o.isFor(visit.rights())).isPresent();
     }
 
-    /** The same, or it throws the refusal. */
+    /** Throws a forbidden error unless the user may run the command. */
     public static void require(ConsoleRequest visit, CommandFormSpec command) {
         if (!may(visit, command.words())) {
             throw ApiException.forbidden(
@@ -63,10 +62,11 @@ public final class CommandRunner {
     }
 
     /**
-     * Runs a command, and sends the browser to the page that shows its output as it comes.
+     * Runs a command, and redirects the browser to the page with its live output.
      *
-     * @param typed the cluster's name, if the person has typed it; else that page asks for it where the command does
-     * @param back where a button leads afterwards
+     * @param confirmation the cluster's name, if the user has typed it; otherwise that page asks for it when the command needs
+     *     it
+     * @param returnPath the target of that page's back button
      */
     public HttpResponse<?> show(
             ConsoleRequest visit, FilledCommandForm invocation, String typed, String back) {
@@ -74,9 +74,9 @@ public final class CommandRunner {
     }
 
     /**
-     * Runs a short command, and answers what it prints with {@code --json}.
+     * Runs a short command with {@code --json}, and returns the parsed output.
      *
-     * @throws ApiException with what it has said instead
+     * @throws ApiException the error that the command printed
      */
     public <T> T json(
             ConsoleRequest visit, FilledCommandForm invocation, String typed, Class<T> type) {
@@ -84,9 +84,9 @@ public final class CommandRunner {
     }
 
     /**
-     * Starts a command, and waits some seconds for its end; with {@code json}, a minute.
+     * Starts a command, and waits a few seconds for it to end; with {@code json}, a minute.
      *
-     * @throws ApiException when it is not started: the person may not, a value does not fit, or too many run
+     * @throws ApiException if it is not started: the user lacks the right, a value is invalid, or too many commands are running
      */
     public CommandRun run(
             ConsoleRequest visit, FilledCommandForm invocation, String typed, boolean json) {
@@ -133,7 +133,7 @@ public final class CommandRunner {
         runs.removeIf(asked ->
                 asked.isOf(person)
                         && asked.state() == CommandRun.State.UNCONFIRMED
-                        && asked.offer().equals(invocation.offer())); // it has its answer
+                        && asked.offer().equals(invocation.offer())); // superseded by this run
         makeRoom(person);
         CommandRun run = new CommandRun(person, invocation);
         runs.add(run);
@@ -161,7 +161,7 @@ public final class CommandRunner {
         for (Duration time = longest; run.await(time) == CommandRun.State.RUNNING; time = QUICK) {
             run.stop();
         }
-        String id = run.id(); // the timer must not keep a run that has made room
+        String id = run.id(); // the timer must not retain an evicted run
         CompletableFuture.delayedExecutor(KEPT.toSeconds(), TimeUnit.SECONDS)
                 .execute(() -> forget(id));
     }
@@ -170,12 +170,12 @@ public final class CommandRunner {
         runs.removeIf(run -> run.id().equals(id));
     }
 
-    /** A person's runs, the newest first. */
+    /** Returns a user's runs, newest first. */
     public synchronized List<CommandRun> of(Caller person) {
         return runs.reversed().stream().filter(run -> run.isOf(person)).toList();
     }
 
-    /** The run that the field {@code run} names, if it is the visitor's own and still kept. */
+    /** Returns the run named by the request's {@code run} field, if it is the user's own and still retained. */
     public Optional<CommandRun> named(ConsoleRequest visit) {
         return of(visit.person().caller()).stream()
                 .filter(run -> run.id().equals(visit.field("run")))

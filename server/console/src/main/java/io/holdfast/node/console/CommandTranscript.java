@@ -27,7 +27,6 @@ final class CommandTranscript extends Writer {
         }
     }
 
-    /** Whether more was written than is kept. */
     synchronized boolean isCut() {
         return cut;
     }

@@ -14,8 +14,8 @@ public final class ConsoleApp {
     /**
      * Starts the server.
      *
-     * @param at where it listens
-     * @param beans what pages may have injected: at least a {@link ConsoleNodeInfo}, an {@code HttpsCertificate}, {@link PageReloadNotifier},
+     * @param at the listen address
+     * @param beans the beans that pages can inject: at least a {@link ConsoleNodeInfo}, an {@code HttpsCertificate}, {@link PageReloadNotifier},
      *     {@link SessionResolver}, an {@code InstantSource}, and the {@link NodeApi} that checks rights
      * @throws IOException when the port is taken
      */

@@ -91,11 +91,11 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
         }
     }
 
-    /** Bounds the connections. */
+    /** Installs the connection limits. */
     @Singleton
     static final class Bounds extends LimitsInstaller {}
 
-    /** Shows browsers the certificate. */
+    /** Configures TLS with the console's HTTPS certificate. */
     @Singleton
     @Replaces(CertificateProvidedSslBuilder.class)
     static final class Tls extends HttpsCertificate.SslBuilder {

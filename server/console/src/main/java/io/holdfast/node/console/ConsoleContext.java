@@ -21,10 +21,10 @@ record ConsoleContext(
         HtmlJteViewsRenderer<Map<String, Object>> views) {
 
     /**
-     * The node, asked by a person. What only reads is called in this process. All else is signed with the person's key, and
-     * takes the very way of the {@code holdfast} command: the node's REST API.
+     * Returns the node's API, acting as the user. Reads are called in this process. Other calls are signed with the user's key
+     * and go through the node's REST API, like those of the {@code holdfast} command.
      *
-     * @param from the browser's address
+     * @param origin the browser's address
      */
     NodeApi as(ConsoleUser person, Origin from) {
         return Apis.answering(call ->

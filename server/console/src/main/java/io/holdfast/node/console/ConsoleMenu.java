@@ -7,9 +7,9 @@ import java.util.List;
 /** The pages of the console, as its menu lists them. */
 public final class ConsoleMenu {
     /**
-     * One page.
+     * A menu entry.
      *
-     * @param heading stands above it, where a new part of the menu begins; else empty
+     * @param heading the title of the menu section that begins with this entry; otherwise empty
      */
     public record Item(String heading, String path, String icon, String name) {
         /** Whether a path is this page's, or below it. */
@@ -18,7 +18,6 @@ public final class ConsoleMenu {
         }
     }
 
-    /** From top to bottom. */
     public static final List<Item> ITEMS =
             List.of(
                     new Item("", "/", "overview", "Overview"),
@@ -43,7 +42,7 @@ public final class ConsoleMenu {
 
     private ConsoleMenu() {}
 
-    /** Without those that would refuse this person. */
+    /** Returns the entries of the pages that these rights allow. */
     public static List<Item> of(Rights rights) {
         return ITEMS.stream()
                 .filter(item ->

@@ -42,12 +42,10 @@ public final class ConsoleRequest extends WebExchange {
         this.person = person;
     }
 
-    /** The node that answers. */
     public ConsoleNodeInfo place() {
         return context.place();
     }
 
-    /** The console's cache of parsed client resources. */
     public ParsedClientCache clients() {
         return context.clients();
     }
@@ -62,12 +60,10 @@ public final class ConsoleRequest extends WebExchange {
         return person.isPresent();
     }
 
-    /** The signed-in user. */
     public ConsoleUser person() {
         return person.orElseThrow();
     }
 
-    /** That person's name. */
     public String name() {
         return person().caller().id();
     }
@@ -87,7 +83,7 @@ public final class ConsoleRequest extends WebExchange {
         return person.map(ConsoleUser::csrf).orElse("");
     }
 
-    /** This node, asked as the person. May be used by other threads, and after the answer. */
+    /** Returns this node's API, acting as the user. May be used by other threads, and after the response is sent. */
     public NodeApi api() {
         return context.as(person(), Origin.of(request().getRemoteAddress()));
     }
@@ -100,7 +96,7 @@ public final class ConsoleRequest extends WebExchange {
         return sites;
     }
 
-    /** The cluster as this node sees it; the same all through a page. */
+    /** Returns the cluster's status as this node sees it; constant within a request. */
     public StatusView status() {
         if (status == null) {
             status = recent("status", FRESH, NodeApi::status).value();
@@ -109,10 +105,10 @@ public final class ConsoleRequest extends WebExchange {
     }
 
     /**
-     * Returns a slow query's result, no older than {@code fresh}, or the last one rather than keep the user waiting. The page then
-     * shows its age and refreshes automatically.
+     * Returns a slow query's result, no older than {@code maxAge}, or the last one rather than keep the user waiting. The page
+     * then shows its age and refreshes automatically.
      *
-     * @param question names what is asked, with its parameters
+     * @param queryKey identifies the query and its parameters
      */
     public <T> CachedAnswer<T> recent(String question, Duration fresh, Function<NodeApi, T> ask) {
         NodeApi api = api();
@@ -153,7 +149,7 @@ public final class ConsoleRequest extends WebExchange {
         return answer;
     }
 
-    /** The time of the oldest answer on this page that is older than was wanted. */
+    /** Returns the time of the oldest outdated result on this page; empty if all are fresh. */
     public Optional<Instant> behind() {
         return Optional.ofNullable(behind);
     }
@@ -161,7 +157,7 @@ public final class ConsoleRequest extends WebExchange {
     /**
      * Renders a template, which has the parameters {@code visit} and {@code model}.
      *
-     * @param template below {@code src/main/jte}, without its ending
+     * @param template below {@code src/main/jte}, without its extension
      */
     public MutableHttpResponse<?> page(String template, Object model) {
         return html(
@@ -187,7 +183,7 @@ public final class ConsoleRequest extends WebExchange {
                 .status(code);
     }
 
-    /** Whether a script asks, which needs errors as JSON and cannot use the sign-in page. */
+    /** Whether the request is for the API, whose callers need errors as JSON and cannot use the sign-in page. */
     boolean isForApi() {
         return (request().getPath() + "/").startsWith("/api/");
     }

@@ -7,13 +7,16 @@ import java.nio.file.Path;
 
 /** A signed-in user. Thread-safe. */
 public interface ConsoleUser {
-    /** Name and rights, as the person's certificate has them. */
+    /** Returns the name and rights from the user's certificate. */
     Caller caller();
 
-    /** The {@code context.json} of the person's operator folder, which is in memory while the session lasts. */
+    /** Returns the {@code context.json} of the user's operator folder, which is held in memory for the session. */
     Path context();
 
-    /** Asks a node with the person's certificate, and signs with the person's key. Its connections last as long as the session. */
+    /**
+     * Returns a client that presents the user's certificate and signs with the user's key. Its connections last for the
+     * session.
+     */
     RestClient client(Endpoint rest);
 
     /** The secret that each form of this session sends back; the same at every node. */

@@ -21,7 +21,7 @@ public class ErrorPageHandler {
                 .orElse(HttpResponse.badRequest());
     }
 
-    /** Has this answer sent as it is. Micronaut would replace one with status 404 by the page for unknown addresses. */
+    /** Marks a response to be sent unchanged. Micronaut would otherwise replace a 404 with the generic not-found page. */
     public static HttpResponse<?> keep(HttpRequest<?> request, HttpResponse<?> answer) {
         request.setAttribute(KEPT, answer);
         return answer;

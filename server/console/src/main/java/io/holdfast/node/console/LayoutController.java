@@ -19,7 +19,7 @@ import reactor.core.publisher.Flux;
 /** Serves what the layout around every page requests. */
 @PageController
 class LayoutController {
-    /** Then the browser connects again, and shows its session again. */
+    /** After this time the browser reconnects, so its session is checked again. */
     private static final Duration STREAM = Duration.ofMinutes(2);
 
     private static final int FOUND = 8;
@@ -30,7 +30,7 @@ class LayoutController {
         this.changes = changes;
     }
 
-    /** Open, for a stream cannot be sent to another page: it ends instead. */
+    /** Public, because an event stream cannot be redirected to the sign-in page; without a session it just ends. */
     @PublicRoute
     @Get(value = "/events", produces = MediaType.TEXT_EVENT_STREAM)
     HttpResponse<Flux<Event<String>>> events(ConsoleRequest visit) {
@@ -45,7 +45,7 @@ class LayoutController {
         return HttpResponse.ok(events).contentType(MediaType.TEXT_EVENT_STREAM_TYPE);
     }
 
-    /** The frame alone, for pages that have nothing else that is live. */
+    /** Renders only the layout, to refresh pages that have no other live content. */
     @Get("/frame")
     HttpResponse<?> frame(ConsoleRequest visit) {
         return visit.page("kit/frame", "");

@@ -4,6 +4,6 @@ import java.util.Optional;
 
 /** A bean that redirects users before they get the requested page. Thread-safe. */
 public interface PageRedirectRule {
-    /** The path to go to instead; asked for each GET of a page by somebody who is signed in. */
+    /** Returns the path to redirect to, if any. Called for each page GET by a signed-in user. */
     Optional<String> instead(ConsoleRequest visit);
 }

@@ -8,12 +8,12 @@ import reactor.core.publisher.Sinks;
 public final class PageReloadNotifier {
     private final Sinks.Many<String> told = Sinks.many().multicast().directBestEffort();
 
-    /** The cluster state has changed. Does not block. */
+    /** Signals that the cluster state has changed. Does not block. */
     public synchronized void tell() {
         var _ = told.tryEmitNext("changed");
     }
 
-    /** One word for all that changes within a second. */
+    /** Returns the change events, at most one per second. */
     Flux<String> stream() {
         return told.asFlux().sample(Duration.ofSeconds(1));
     }

@@ -10,7 +10,6 @@ import jakarta.inject.Singleton;
 public final class ParsedClientCache {
     private final WeakMemoizer<ResourceView, ClientResource> parsed = new WeakMemoizer<>();
 
-    /** What the resource of a client says. */
     public ClientResource read(ResourceView client) {
         return parsed.of(client, view -> ClientResource.of(view.toResource()));
     }

@@ -11,15 +11,15 @@ import java.util.Optional;
  * @param tone of the badge: {@code good}, {@code warn}, {@code bad} or {@code live}
  */
 public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
-    /** A backup that is on its way to the other site for no longer than this is as on every day. */
+    /** The replication lag up to which the badge shows no warning. */
     private static final double USUAL_SECONDS = 300;
 
     /**
-     * The amber bar. It is read aloud when it changes, so nothing in it counts seconds.
+     * The amber bar. Screen readers announce each change, so it contains no running time.
      *
      * @param lead its first words, in bold
-     * @param link the words of its link
-     * @param path where that leads
+     * @param link the link's text
+     * @param path the link's target
      */
     public record Bar(String lead, String text, String link, String path) {}
 

@@ -21,10 +21,9 @@ import java.util.stream.Stream;
  * The model of the page that lists users, tokens and operators. Pure after construction.
  *
  * @param accounts users and tokens
- * @param operators those with a folder of their own
- * @param roles of these, by name
- * @param provider of single sign-on
- * @param skip how many rows of each list are passed over
+ * @param operators the certificates of command-line operators
+ * @param roles the operators' roles, by name
+ * @param offset how many rows of each list are skipped
  */
 public record AccessPage(
         List<AccountView> accounts,
@@ -32,7 +31,6 @@ public record AccessPage(
         Map<String, String> roles,
         Optional<SsoConfig> provider,
         int skip) {
-    /** Of each list at a time. */
     public static final int ROWS = 50;
 
     static AccessPage of(ConsoleRequest visit) {
@@ -73,22 +71,18 @@ public record AccessPage(
                 .collect(Collectors.toMap(OperatorResource::name, o -> o.rights().title()));
     }
 
-    /** People. */
     public List<AccountView> users() {
         return accounts.stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
     }
 
-    /** Scripts. */
     public List<AccountView> tokens() {
         return accounts.stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
     }
 
-    /** The rows of a list that are shown. */
     public <T> List<T> shown(List<T> all) {
         return all.stream().skip(skip).limit(ROWS).toList();
     }
 
-    /** Whether a list goes on. */
     public boolean hasMore() {
         return Stream.of(users(), tokens(), operators).anyMatch(all -> all.size() > skip + ROWS);
     }
@@ -101,7 +95,6 @@ public record AccessPage(
                                         || (a.way().needsProvider() && provider.isPresent())));
     }
 
-    /** The state in a sentence. */
     public String title() {
         long weak = able().filter(a -> a.way() == AccountView.Way.PASSWORD).count();
         return PageFormat.count(able().count(), "user")
@@ -109,7 +102,7 @@ public record AccessPage(
                 + (weak == 0 ? "" : ", " + weak + " with a password alone");
     }
 
-    /** Whether somebody could take over in the browser while the provider is down. */
+    /** Whether any user could fail over in the browser while the single sign-on provider is down. */
     public boolean isReadyForDisaster() {
         return able().anyMatch(a ->
                 a.way().hasPassword() && Rights.parse(a.rights()).may(Permission.MOVE));

@@ -18,7 +18,7 @@ import java.time.Instant;
 public class AccountPageController {
     private final ConsoleAuthenticator auth;
 
-    /** What the own account's page shows; {@code error} may be empty. */
+    /** The model of the user's own account page; {@code error} may be empty. */
     public record Own(AccountView.Way way, Instant until, long spares, String error) {}
 
     AccountPageController(ConsoleAuthenticator auth) {

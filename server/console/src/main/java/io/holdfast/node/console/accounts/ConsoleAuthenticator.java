@@ -24,7 +24,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Authenticates users by cookie, and scripts by token. A cookie counts for pages alone, a token for the API alone. Thread-safe. */
+/** Authenticates users by cookie, and scripts by token. A cookie is valid only for pages, a token only for the API. Thread-safe. */
 public final class ConsoleAuthenticator implements SessionResolver {
     static final String SESSION = "__Host-session";
     static final String BROWSER = "__Host-browser";
@@ -51,7 +51,6 @@ public final class ConsoleAuthenticator implements SessionResolver {
         }
     }
 
-    /** Those of a node. */
     public ConsoleAuthenticator(SessionManager sessions, Audit audit) {
         this.sessions = sessions;
         this.signIns = new SignInService(sessions, audit);
@@ -92,12 +91,15 @@ public final class ConsoleAuthenticator implements SessionResolver {
                 .cookie(SignInForms.cookie(BROWSER, in.browser()).maxAge(SignInService.KNOWN));
     }
 
-    /** What a form asks for. */
+    /** The action that a submitted form triggers. */
     interface Attempt {
         HttpResponse<?> make() throws SignInDeniedException;
     }
 
-    /** Makes an attempt in the name of the browser's address; {@code again} shows its form with what went wrong. */
+    /**
+     * Runs a form's action with the browser's address as its origin. On failure, {@code renderError} shows the form with the
+     * message.
+     */
     static HttpResponse<?> attempt(
             ConsoleRequest visit, Attempt attempt, Function<String, MutableHttpResponse<?>> again) {
         return Origin.of(visit.request().getRemoteAddress())

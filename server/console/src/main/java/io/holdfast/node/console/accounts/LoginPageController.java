@@ -25,10 +25,10 @@ public class LoginPageController {
     private final OidcSignInService provider;
 
     /**
-     * What a form for signing in shows.
+     * The model of a sign-in form.
      *
-     * @param subject of the first form the provider's host, of the second one the ticket, of a link the user; or empty
-     * @param error what went wrong; or empty
+     * @param subject the provider's host (first form), the ticket (code form) or the user (invitation link); may be empty
+     * @param error the error message; may be empty
      */
     public record Form(String subject, String error) {}
 

@@ -22,46 +22,46 @@ import java.util.stream.Collectors;
 /**
  * The form of a command, filled in.
  *
- * @param choosing whether it only asks which resource is to be changed
- * @param unknown why choices or present values are missing; empty when they are not
+ * @param choosesResource whether it only asks which resource to change
+ * @param lookupError why choices or current values are missing; otherwise empty
  */
 public record CommandForm(
         CommandFormSpec offer, List<Field> fields, String line, boolean choosing, String unknown) {
-    /** Begins the name of a hidden field with what a resource had when the form was made. */
+    /** Prefix of the hidden fields that hold a resource's values from when the form was rendered. */
     public static final String WAS = "was.";
 
-    /** Begins the name of the field in which a new passphrase is repeated. */
+    /** Prefix of the field in which a new passphrase is repeated. */
     public static final String AGAIN = "again.";
 
     private static final int MOST_TO_CHOOSE = 50;
     private static final int MOST_TO_SUGGEST = 500;
 
     /**
-     * One field.
+     * A form field with its value.
      *
-     * @param was what the resource has now
-     * @param options the values that there are
+     * @param originalValue the value that the resource has now
+     * @param options the values to choose from
      */
     public record Field(FormField input, String value, String was, List<String> options) {
-        /** Whether one is chosen from a list; else they are suggested. */
+        /** Whether the options are shown as a dropdown, rather than as suggestions. */
         public boolean isChosen() {
             return input.form() == FormField.Form.TEXT
                     && !options.isEmpty()
                     && options.size() <= MOST_TO_CHOOSE;
         }
 
-        /** What a link has filled in is never out of sight. */
+        /** Whether the field is collapsed. A value that a link has prefilled is always visible. */
         public boolean isFolded() {
             return input.lesser() && value.equals(was);
         }
     }
 
     /**
-     * Makes it. Pure, but for the two look-ups, which may throw an {@link ApiException}.
+     * Builds the form. Pure, except for the two lookups, which may throw an {@link ApiException}.
      *
-     * @param values by key; they stand above what a resource has
-     * @param names of all things of a type
-     * @param resources of a type
+     * @param values by field key; they override the resource's values
+     * @param names looks up all names of a type
+     * @param resources looks up the resources of a type
      */
     static CommandForm of(
             CommandFormSpec offer,
@@ -108,7 +108,7 @@ public record CommandForm(
                 offer, fields, line(offer, values), offer.edits() && name.isEmpty(), unknown);
     }
 
-    /** The same with what the cluster has, as far as the visitor may see it. */
+    /** Builds the form from the cluster's resources that the user may see. */
     public static CommandForm of(
             ConsoleRequest visit, CommandFormSpec offer, Map<String, String> values) {
         return of(
@@ -123,7 +123,7 @@ public record CommandForm(
                 type -> visit.api().resources(type));
     }
 
-    /** The resources of a type, by name; none where the visitor may not see them. */
+    /** Returns the resources of a type that the user may see, sorted by name. */
     public static List<ResourceView> resources(ConsoleRequest visit, String type) {
         return visit.recent(
                         "sorted resources " + type,
@@ -135,7 +135,7 @@ public record CommandForm(
                 .value();
     }
 
-    /** What a resource has, by the keys of a form. */
+    /** Returns a resource's values by form field key. */
     public static Map<String, String> present(EditableResourceType kind, ResourceView resource) {
         Map<String, String> words = kind.words(resource.toResource());
         Map<String, String> present = new HashMap<>();
@@ -149,7 +149,7 @@ public record CommandForm(
         return present;
     }
 
-    /** What a person has changed in a form that was sent: what somebody else has changed meanwhile is not set back. */
+    /** Returns only the values that the user changed in a submitted form, so that concurrent changes by others are not reverted. */
     public static Map<String, String> changed(CommandFormSpec offer, UnaryOperator<String> sent) {
         Map<String, String> values = new HashMap<>();
         for (FormField input : offer.inputs()) {
@@ -163,7 +163,7 @@ public record CommandForm(
         return values;
     }
 
-    /** The command so far, with a word in capitals for what it still lacks. */
+    /** Returns the command line so far, with an upper-case placeholder for each missing value. */
     public static String line(CommandFormSpec offer, Map<String, String> values) {
         Map<String, String> whole = new HashMap<>(values);
         new FilledCommandForm(offer, values)
@@ -173,7 +173,7 @@ public record CommandForm(
         return new FilledCommandForm(offer, whole).line();
     }
 
-    /** The fields that are sent while somebody types, with commas between: no secret and no file. */
+    /** Returns the comma-separated fields that are sent for the live preview: all except secrets and files. */
     public String previewed() {
         return offer.inputs().stream()
                 .filter(i -> i.form() != FormField.Form.SECRET && i.form() != FormField.Form.FILE)
@@ -181,7 +181,7 @@ public record CommandForm(
                 .collect(Collectors.joining(","));
     }
 
-    /** Those in sight, or those folded away; without the name of the resource that is changed. */
+    /** Returns the collapsed or the visible fields, without the name of the edited resource. */
     public List<Field> shown(boolean folded) {
         return fields.stream()
                 .skip(offer.edits() ? 1 : 0)
@@ -189,7 +189,7 @@ public record CommandForm(
                 .toList();
     }
 
-    /** {@code Add a client}, {@code Change client db1}. */
+    /** Returns a title such as {@code Add a client} or {@code Change client db1}. */
     public String title() {
         return offer.edits() && !choosing
                 ? offer.title().replaceFirst(" an? ", " ") + " " + fields.getFirst().value()

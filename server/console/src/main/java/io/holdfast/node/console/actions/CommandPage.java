@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The page of one command: its form, its output, or both.
  *
- * @param back the page that the person came from; may be empty
- * @param error why it was not started
+ * @param returnPath the page that the user came from; may be empty
+ * @param error why the command was not started
  */
 public record CommandPage(
         CommandFormSpec offer,
@@ -29,26 +29,24 @@ public record CommandPage(
         @Nullable CommandRunView outcome,
         @Nullable ApiException error,
         String back) {
-    /** The state in a sentence. */
     public String title() {
         String what = form == null ? offer.title() : form.title();
         return outcome == null ? what : what + ": " + outcome.state().words();
     }
 
-    /** Whether the command has spoken of a field that may be folded away. */
+    /** Whether the run suggests that a secret is needed, whose field may be collapsed. */
     public boolean wantsSecret() {
         return lostSecret()
                 || (outcome != null && outcome.run().notes().matches("(?is).*pass(phrase|word).*"));
     }
 
-    /** Whether its run was given a secret, which the form does not have any more. */
+    /** Whether the run was given a secret, which the form does not retain. */
     public boolean lostSecret() {
         String line = outcome == null ? "" : outcome.run().line();
         return offer.inputs().stream()
                 .anyMatch(i -> i.form() == FormField.Form.SECRET && line.contains(i.option()));
     }
 
-    /** Whether its run is in this state. */
     public boolean is(CommandRun.State state) {
         return outcome != null && outcome.state() == state;
     }
@@ -122,7 +120,10 @@ public record CommandPage(
         }
     }
 
-    /** It counts for what the person was told the costs of: where a field has changed since, the command asks again. */
+    /**
+     * Returns the typed confirmation; empty if a field has changed since the user saw the consequences, so that the command
+     * asks again.
+     */
     private static String confirmation(
             ConsoleRequest visit, FilledCommandForm invocation, CommandRunner commands) {
         String told = visit.field("confirms");

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 /**
  * A snapshot of a command's run, as its page shows it.
  *
- * @param parts of its output
- * @param shortened whether there is more of it than a page holds
+ * @param parts the sections of the output
+ * @param truncated whether the output is longer than a page shows
  */
 public record CommandRunView(
         CommandRun run, CommandRun.State state, List<Part> parts, boolean shortened) {
@@ -27,16 +27,17 @@ public record CommandRunView(
     }
 
     static CommandRunView of(CommandRun run) {
-        CommandRun.State state = run.state(); // first: the output of one that has ended is whole
+        CommandRun.State state = run.state(); // read first: an ended run's output is complete
         String text = run.notes() + run.result();
         boolean shortened = text.length() > MOST_CHARS;
-        // What lists names of files must not be able to offer a line for root's shell.
+        // A command that lists file names must not be able to offer a line to paste into a root
+        // shell.
         boolean invites = run.offer().words().matches("apply|.* (add|enrol)");
         return new CommandRunView(
                 run, state, parts(shortened ? ends(text) : text, invites), shortened);
     }
 
-    /** The first and the last lines: errors stand at the end. */
+    /** Keeps the first and the last lines, because errors are at the end. */
     private static String ends(String text) {
         String head = text.substring(0, MOST_CHARS / 2);
         String tail = text.substring(text.length() - MOST_CHARS / 2);

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** The form field for a user's roles: a checkbox for each, and a text input for scoped roles. Pure. */
 public record RolesField(List<String> held) {
-    /** Of a field's value, or of all that its boxes and its line have sent. */
+    /** Parses a field's value, or the submitted values of its checkboxes and text input. */
     public static RolesField of(List<String> values) {
         return new RolesField(
                 values.stream()
@@ -17,29 +17,26 @@ public record RolesField(List<String> held) {
                         .toList());
     }
 
-    /** As a command takes them. */
+    /** Returns the roles comma-separated, as a command takes them. */
     String text() {
         return String.join(",", held);
     }
 
-    /** Whether its box is ticked. */
     public boolean has(Role role) {
         return held.contains(role.word());
     }
 
-    /** All that has no box. */
+    /** Returns the scoped roles, which have no checkbox, comma-separated. */
     public String scoped() {
         return held.stream()
                 .filter(one -> Stream.of(Role.values()).noneMatch(role -> role.word().equals(one)))
                 .collect(Collectors.joining(","));
     }
 
-    /** What stands beside a box. */
     public static String label(Role role) {
         return Character.toUpperCase(role.title().charAt(0)) + role.title().substring(1);
     }
 
-    /** What stands below it. */
     public static String about(Role role) {
         return switch (role) {
             case VIEWER -> "Read-only access.";

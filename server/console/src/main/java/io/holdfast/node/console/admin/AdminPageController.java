@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 class AdminPageController {
     private static final Duration FRESH = Duration.ofSeconds(1);
 
-    /** For what asks every node, or searches. */
+    /** For searches, and for queries that contact every node. */
     private static final Duration SLOW = Duration.ofSeconds(30);
 
     private final CommandRunner commands;

@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The fields that each channel of an alert has, in a page's words. Pure. */
+/** The form fields of each alert channel, with their labels and help texts. Pure. */
 final class AlertChannelFields {
     private static final String SECRET = "secret-file";
     private static final Pattern INVALID =
@@ -21,7 +21,7 @@ final class AlertChannelFields {
         FOLDED
     }
 
-    /** @param choices its only values; none for any text */
+    /** @param choices the allowed values; empty for free text */
     private record Wording(String key, Use use, String label, String help, List<String> choices) {}
 
     private static final Wording NAME =
@@ -152,7 +152,7 @@ final class AlertChannelFields {
         return new CommandForm(whole.offer(), fields, whole.line(), false, whole.unknown());
     }
 
-    /** A command's refusal with the label of the field that it is about, in place of keys and options. */
+    /** Rewords a command's refusal to name the field's label instead of a key or option. */
     static ApiException plain(ApiException refusal, Via via) {
         Matcher invalid = INVALID.matcher(String.valueOf(refusal.getMessage()));
         if (invalid.find()) {
@@ -170,7 +170,7 @@ final class AlertChannelFields {
                 : refusal;
     }
 
-    /** By a field's key in the form or in the resource: {@code report-at} or {@code reportAt}. */
+    /** Returns a field's label by its key in the form or in the resource: {@code report-at} or {@code reportAt}. */
     private static String label(String key, Via via) {
         return Stream.concat(own(via).stream(), COMMON.stream())
                 .filter(field ->

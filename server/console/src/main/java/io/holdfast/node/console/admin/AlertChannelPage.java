@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The page that adds or changes one alert, and tests it.
  *
- * @param name of the alert; empty for a new one
- * @param tried what each node says of the test that was just sent; else empty
- * @param error why it was not saved, or not tested
+ * @param name the alert's name; empty for a new one
+ * @param testResults each node's result of the test just sent; otherwise empty
+ * @param error why the alert was not saved or tested
  */
 public record AlertChannelPage(
         String name,
@@ -33,7 +33,6 @@ public record AlertChannelPage(
     /** The page's address. With {@code via} it adds an alert, with {@code alert} it changes one. */
     public static final String PATH = "/alerts/channel";
 
-    /** The state in a sentence. */
     public String title() {
         if (!tried.isEmpty()) {
             return AlertsPage.verdict(tried);
@@ -41,12 +40,10 @@ public record AlertChannelPage(
         return name.isEmpty() ? "How do you want to be notified?" : "Alert " + name;
     }
 
-    /** Where its form is sent. */
     public String address() {
         return PageLinks.to(PATH, "alert", name);
     }
 
-    /** A channel's name. */
     public static String label(Via via) {
         return switch (via) {
             case MAIL -> "Mail";

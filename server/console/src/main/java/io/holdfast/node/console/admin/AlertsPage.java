@@ -13,15 +13,14 @@ import java.util.Optional;
 /**
  * The model of the Alerts page: open problems and their recipients.
  *
- * @param routes empty when the person may not see them
+ * @param channels empty if the user may not see them
  */
 public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
     /**
-     * One alert.
+     * A configured alert.
      *
-     * @param to where it goes
-     * @param tells of what
-     * @param problem why it may not arrive; or empty
+     * @param scope which problems and reports it sends
+     * @param problem why delivery may fail; otherwise empty
      */
     public record Channel(String name, String to, String tells, String problem) {}
 
@@ -63,7 +62,6 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
                         .orElse(""));
     }
 
-    /** The state in a sentence. */
     public String title() {
         boolean deaf = routes.filter(List::isEmpty).isPresent();
         return needs.isEmpty()
@@ -74,7 +72,6 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
                         + (deaf ? ", and nobody is notified" : "");
     }
 
-    /** What a test has shown, in a sentence. */
     public static String verdict(List<AlertApi.AlertTried> tried) {
         long failed = tried.stream().filter(t -> t.problem() != null).count();
         return failed == 0

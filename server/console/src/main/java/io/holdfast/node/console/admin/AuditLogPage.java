@@ -14,13 +14,13 @@ import java.util.stream.Stream;
 /** The model of the audit log page. */
 public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
     /**
-     * The filters, as the address has them; an empty one is not set.
+     * The filters from the URL; an empty one is not set.
      *
-     * @param days how far back
-     * @param before a number of an entry
+     * @param days how many days to search back
+     * @param before lists only entries below this number
      */
     public record Filters(String who, String text, String result, String days, String before) {
-        /** Drops what is no number. */
+        /** Ignores values of {@code days} and {@code before} that are not numbers. */
         public Filters {
             days = days.matches("[1-9][0-9]{0,3}") ? days : "";
             before = before.matches("[0-9]{1,18}") ? before : "";
@@ -40,19 +40,18 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
                     ListSlice.EACH);
         }
 
-        /** Whether it is the newest entries, all of them. */
         public boolean isPlain() {
             return (who + text + result + days + before).isEmpty();
         }
 
-        /** The same list, before this entry. */
+        /** Returns the URL of the entries before the given one, with the same filters. */
         public String link(Object entry) {
             return PageLinks.to(
                     "/audit", "who", who, "text", text, "result", result, "days", days, "before",
                     entry);
         }
 
-        /** The command that lists the same. */
+        /** Returns the equivalent {@code holdfast} command. */
         public String command() {
             Stream<String> options =
                     Stream.of(
@@ -68,7 +67,6 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
         }
     }
 
-    /** The state in a sentence. */
     public String title() {
         return (found.size() == 0
                         ? "The audit log is empty"
@@ -83,12 +81,11 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
                                 + " to be written");
     }
 
-    /** What waits, then what has entered; newest first. */
+    /** Returns the entries that are waiting to be written, then the written ones; newest first. */
     public List<AuditView> rows() {
         return Stream.concat(found.noted().stream(), found.entries().stream()).toList();
     }
 
-    /** Of a result's badge. */
     public static String tone(AuditView entry) {
         return switch (Deed.Result.ofWord(entry.result())) {
             case DONE, WAITS -> "";
@@ -97,7 +94,6 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
         };
     }
 
-    /** What all nodes have found, in a sentence. */
     public static String verdict(List<AuditApi.AuditProof> proofs) {
         long answered = proofs.stream().filter(AuditApi.AuditProof::answered).count();
         return proofs.stream().anyMatch(p -> p.answered() && !p.problems().isEmpty())

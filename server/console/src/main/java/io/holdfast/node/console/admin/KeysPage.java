@@ -19,8 +19,7 @@ import java.util.function.Function;
 /**
  * The model of the page for keys, certificates and invitations. Contains no secrets.
  *
- * @param certificates those in trouble first, then by their end
- * @param keys by name, how many clients each has
+ * @param certificates those with problems first, then by expiry
  * @param revocations newest first
  */
 public record KeysPage(
@@ -59,7 +58,6 @@ public record KeysPage(
                         .toList());
     }
 
-    /** The state in a sentence. */
     public String title() {
         long soon = certificates.stream().filter(CertificateView::endsSoon).count();
         long unknown = certificates.stream().filter(c -> c.until() == null).count();
@@ -72,17 +70,14 @@ public record KeysPage(
                         : "No certificate expires soon";
     }
 
-    /** Whether a key can be removed. */
     public boolean isSpare(String key) {
         return keys.getOrDefault(key, 0) == 0 && !key.equals(ClusterFolderCreator.DOMAIN_KEY);
     }
 
-    /** When an invitation ends. */
     public static Moment end(Invitation invitation) {
         return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, invitation.until()));
     }
 
-    /** What has become of an invitation. */
     public static String state(Invitation invitation, Instant now) {
         return invitation.isTaken()
                 ? "used, not finished"

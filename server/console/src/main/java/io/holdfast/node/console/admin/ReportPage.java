@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The model of the Report page. Pure.
  *
- * @param groups to choose from
- * @param report absent when it could not be made
- * @param error why not
+ * @param groups the groups to choose from
+ * @param report null if it could not be created
+ * @param error why the report is missing
  */
 public record ReportPage(
         AdminReportReader.Scope scope,
@@ -32,12 +32,12 @@ public record ReportPage(
         return Stream.of(1, 7, 30, 90, 365, scope.days()).distinct().sorted().toList();
     }
 
-    /** An address with the same period and group. */
+    /** Returns a link to {@code path} with this page's period and group. */
     public String address(String path) {
         return PageLinks.to(path, "days", scope.days(), "group", scope.group());
     }
 
-    /** The command that prints the same. */
+    /** Returns the equivalent {@code holdfast} command. */
     public String command() {
         String days = Integer.toString(scope.days());
         String group = scope.group();
@@ -46,7 +46,6 @@ public record ReportPage(
                 : PageLinks.command("report", "--days", days, "--group", group);
     }
 
-    /** Whether {@link #parts} are months, and not days. */
     public boolean isLong() {
         return scope.days() > MOST_DAYS_LISTED;
     }

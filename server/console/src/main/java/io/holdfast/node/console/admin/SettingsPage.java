@@ -9,14 +9,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The model of the cluster settings page.
  *
- * @param fourEyes whether two-person approval is enabled
- * @param contacts whom to call
- * @param error of the form that was just sent
+ * @param contacts the emergency contacts
+ * @param error why the submitted form was refused
  */
 public record SettingsPage(
         boolean fourEyes, List<ResourceView> contacts, @Nullable ApiException error) {
 
-    /** What happens when a site is lost, in a sentence. */
+    /** Returns a sentence that says what happens when a site is lost. */
     public static String title(StatusView status) {
         return title(
                 status.replication(),
@@ -37,7 +36,7 @@ public record SettingsPage(
                         };
     }
 
-    /** {@code off}, or what an automatic failover waits for. */
+    /** Returns {@code off}, or the condition that an automatic failover requires. */
     public static String takeover(StatusView status) {
         return "on".equals(status.autoFailover())
                 ? String.valueOf(status.autoFailoverRequires())

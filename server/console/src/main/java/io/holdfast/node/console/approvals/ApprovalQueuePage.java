@@ -11,7 +11,6 @@ import java.util.List;
  * @param name the viewing user's name
  */
 public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights rights) {
-    /** The state in a sentence. */
     public String title() {
         long mine = all.waiting().stream().filter(r -> r.hindrance() == null).count();
         if (mine > 0) {
@@ -32,7 +31,7 @@ public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights r
         return requests + (requests == 1 ? " request waits" : " requests wait");
     }
 
-    /** What is to be said of a list that is too short; else empty. */
+    /** Returns a warning if there are too few approvers; otherwise an empty string. */
     public String warning() {
         if (!all.on() || all.people().size() > 2) {
             return "";
@@ -42,12 +41,11 @@ public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights r
                 : "There are fewer than two approvers, so nothing can be approved. An administrator who asks to become one can approve that alone after 14 days.";
     }
 
-    /** Whether who looks can ask to be on the list. One who is on it may have a new key by now. */
+    /** Whether the user may ask to become an approver. That includes current approvers, who may have a new key. */
     public boolean mayJoin() {
         return all.on() && rights.mayChange();
     }
 
-    /** Those that wait no more. */
     public List<ApprovalApi.Request> ended() {
         return all.requests().stream().filter(r -> r.state() != ApprovalApi.State.WAITING).toList();
     }

@@ -39,12 +39,10 @@ public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiExce
         return what + (saved.level() == Level.PROTECTED ? "" : " (saved at one site only)");
     }
 
-    /** Whether it can still be decided. */
     public boolean waits() {
         return request.state() == ApprovalApi.State.WAITING;
     }
 
-    /** Where a request stands, in a word or two. */
     public static String state(ApprovalApi.Request request) {
         return switch (request.state()) {
             case WAITING -> request.signed().size() + " of 2 signatures";
@@ -54,7 +52,6 @@ public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiExce
         };
     }
 
-    /** The tone of that word. */
     public static String tone(ApprovalApi.Request request) {
         return switch (request.state()) {
             case WAITING -> "warn";

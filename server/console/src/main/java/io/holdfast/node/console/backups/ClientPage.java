@@ -34,10 +34,9 @@ import java.util.function.Supplier;
 /**
  * The model of one client's page.
  *
- * @param history of it alone
- * @param plan when it is backed up next, and how it stands to its targets
- * @param points newest first; one more than is shown, where there are more
- * @param jobs its newest
+ * @param plan the client's next backup, and whether it meets its objectives
+ * @param backups newest first; one more than is shown, if there are more
+ * @param jobs the client's newest jobs
  */
 public record ClientPage(
         ListFilters query,
@@ -93,7 +92,6 @@ public record ClientPage(
         return (int) Math.max(2, query.number("days", DailyStatusChart.DAYS, 366));
     }
 
-    /** How many days were asked for. */
     public int days() {
         return days(query);
     }
@@ -102,17 +100,14 @@ public record ClientPage(
         return query.given("until") == null ? FIRST_POINTS : JobSearchApi.PAGE;
     }
 
-    /** How many points are shown at most. */
     public int shown() {
         return shown(query);
     }
 
-    /** How it stands. */
     public HistoryView.Client client() {
         return history.clients().getFirst();
     }
 
-    /** Its outcomes, in a few words. */
     public String outcomes() {
         Outcomes all = client().total();
         if (all.due() == 0) {
@@ -135,7 +130,7 @@ public record ClientPage(
         return count == 0 ? "" : ", " + PageFormat.count(count) + " " + what;
     }
 
-    /** Whether a point is proven at both sites, kept by both, and both answer. */
+    /** Whether a backup is verified and retained at both sites, and both are reachable. */
     public boolean isAtBoth(PieceView point) {
         return isCopied(point) && client().silentSite() == null;
     }
@@ -144,7 +139,6 @@ public record ClientPage(
         return point.protection() == Protection.DR_PROTECTED && point.keptAt().size() == 2;
     }
 
-    /** Where a point is. */
     public String where(PieceView point) {
         if (point.facts().isGone()) {
             return Letters.lower(point.state());
@@ -157,7 +151,7 @@ public record ClientPage(
                 : point.keptAt().size() == 1 ? "only at " + point.keptAt().getFirst() : "one site";
     }
 
-    /** What the status says of its suspect or bad backups. */
+    /** Returns the problem that reports this client's suspect or bad backups, if any. */
     public Optional<StatusView.Need> ransomwareAlert(StatusView status) {
         return status.needs().stream()
                 .filter(need ->
@@ -166,7 +160,7 @@ public record ClientPage(
                 .findFirst();
     }
 
-    /** The moments that a backup of shipped WAL restores. */
+    /** Describes the time range to which a WAL backup can restore. */
     public String walRange(PieceView point) {
         return WalSource.Coverage.parse(point.optional().getOrDefault(WalSource.COVERS, ""))
                 .map(range ->
@@ -177,7 +171,7 @@ public record ClientPage(
                 .orElse("WAL");
     }
 
-    /** A point's new data and changed files, as far as they are known. */
+    /** Describes a backup's new data and changed files, as far as they are known. */
     public String changes(PieceView point) {
         return point.storedBytes().map(bytes -> Sizes.of(bytes) + " new").orElse("")
                 + FileChanges.of(point.optional())
@@ -185,7 +179,6 @@ public record ClientPage(
                         .orElse("");
     }
 
-    /** How long a point is kept. */
     public String keptUntil(PieceView point) {
         Moment expiry = point.expiry();
         return Objects.requireNonNullElse(holds.value(), List.<HoldView>of()).stream()
@@ -218,12 +211,12 @@ public record ClientPage(
         return Math.min(4, (int) (Math.log10((double) most()) / 3));
     }
 
-    /** The unit of {@link #stored}. */
+    /** Returns the unit of {@link #storedPerDay}. */
     public String unit() {
         return List.of("B", "kB", "MB", "GB", "TB").get(thousands());
     }
 
-    /** What it stored on each day. */
+    /** Returns the amount stored on each day, in {@link #chartUnit}. */
     public List<Double> stored() {
         double unit = Math.pow(1000, thousands());
         return history.days().stream()

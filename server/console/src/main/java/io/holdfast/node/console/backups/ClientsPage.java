@@ -50,7 +50,6 @@ public record ClientsPage(
                 .collect(Collectors.toMap(ResourceView::name, r -> r));
     }
 
-    /** The state, in a sentence. */
     public String title() {
         List<Client> inUse = history.clients().stream().filter(c -> !c.retired()).toList();
         if (inUse.isEmpty()) {
@@ -79,7 +78,10 @@ public record ClientsPage(
                         : " can be restored");
     }
 
-    /** Those that the search finds, of {@code critical} ones, those that need {@code attention}, or else all. */
+    /**
+     * Returns the clients that match the search text and a category: {@code critical}, {@code attention}, or anything else for
+     * all.
+     */
     public List<Client> matching(String show) {
         String text = query.text("q").strip().transform(Letters::lower);
         return history.clients().stream()
@@ -110,7 +112,6 @@ public record ClientsPage(
                 .transform(Letters::lower);
     }
 
-    /** Those on this page. */
     public List<Client> rows() {
         return matching(query.text("show")).stream()
                 .skip(query.skip())
@@ -118,12 +119,11 @@ public record ClientsPage(
                 .toList();
     }
 
-    /** How one of the rows is set up. */
     public ClientResource resource(Client client) {
         return parsed.read(Objects.requireNonNull(resources.get(client.name())));
     }
 
-    /** What the loss of site local would mean for it. */
+    /** Describes what the loss of the local site would mean for the client. */
     public String afterLoss(Client client) {
         switch (statesAtDr.getOrDefault(client.name(), "")) {
             case "ACTIVE" -> {

@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 /**
  * The model of one job's page.
  *
- * @param detail its log and identifiers
- * @param may what the person may do with its client
+ * @param detail the job's log and identifiers
+ * @param hasPermission tests the user's permissions on the job's client
  */
 public record JobPage(
         JobSearchApi.Course course,
@@ -65,10 +65,10 @@ public record JobPage(
                             "A cluster component failed. Check its status:",
                             "holdfast status"));
 
-    /** What to do about the failures whose message matches {@code about}. */
+    /** Advice for the failures whose message matches {@code messageRegex}. */
     public record Hint(String about, String advice, String command) {}
 
-    /** A step of its way; {@code tone} is {@code wait} for one that it has not reached. */
+    /** A step of the job; {@code tone} is {@code wait} if the job has not reached it. */
     public record Step(String tone, String text, String figure) {}
 
     static JobPage of(ConsoleRequest visit, UUID id) {
@@ -97,34 +97,32 @@ public record JobPage(
                                         .isPresent());
     }
 
-    /** The job in short. */
     public Row job() {
         return course.job();
     }
 
-    /** What happened to it, as far as the person may read that. */
+    /** Returns the job's result message, in as much detail as the user may read. */
     public String message() {
         JobView whole = detail.value();
         return isBackup() || whole == null ? job().message() : whole.message();
     }
 
-    /** Else it is a restore. */
     public boolean isBackup() {
         return job().jobKind().writesBackup();
     }
 
-    /** Whether it has made a piece that is still kept. */
+    /** Whether the job made a backup that is still retained. */
     public boolean canBeRestored() {
         return List.of("both-sites", "one-site").contains(job().outcome());
     }
 
-    /** Whether it runs, and the person may stop it. */
+    /** Whether the job is running and the user may stop it. */
     public boolean canBeCancelled() {
         return JobLabels.runs(job())
                 && may.test(isBackup() ? Permission.BACK_UP : Permission.RESTORE);
     }
 
-    /** Of a failure whose kind is known. */
+    /** Returns advice if the job failed with a known kind of error. */
     public Optional<Hint> hint() {
         return HINTS.stream()
                 .filter(hint ->
@@ -135,7 +133,7 @@ public record JobPage(
                 .findFirst();
     }
 
-    /** Its way, and how far it has come. */
+    /** Returns the job's steps, each with its progress. */
     public List<Step> steps() {
         boolean made = canBeRestored() || List.of("done", "expired").contains(job().outcome());
         JobView.Progress progress = job().progress();
@@ -172,7 +170,7 @@ public record JobPage(
         return course.samples().stream().skip(1).map(sample -> sample.millis() / 1000).toList();
     }
 
-    /** MB a second from each sample to the next. */
+    /** Returns the read speed between consecutive samples, in MB/s. */
     public List<Double> speeds() {
         List<Sample> all = course.samples();
         return IntStream.range(1, all.size())
@@ -180,7 +178,7 @@ public record JobPage(
                 .toList();
     }
 
-    /** What the chart says; there must be two samples. */
+    /** Describes the average speed. Requires at least two samples. */
     public String pace() {
         Sample first = course.samples().getFirst();
         Sample last = course.samples().getLast();
@@ -197,7 +195,7 @@ public record JobPage(
                 / 10;
     }
 
-    /** Why its log has no line: an agent writes none of what goes well. */
+    /** Explains why the job's log is empty: an agent does not log successes. */
     public String silence() {
         if (JobLabels.runs(job())) {
             return "Nothing to report so far. Warnings, errors and skipped files appear here.";
@@ -210,23 +208,21 @@ public record JobPage(
                 : "This node has no further details.";
     }
 
-    /** The end of a log, as much as a page has room for. */
+    /** Returns the last log lines, as many as the page shows. */
     public static List<JobView.LogLine> tail(JobView job) {
         return job.log().subList(Math.max(0, job.log().size() - LINES), job.log().size());
     }
 
-    /** A line as a page shows it. */
     public static String shown(JobView.LogLine line) {
         String text = text(line);
         return (text.length() > LINE ? text.substring(0, LINE) + "…" : text) + "\n";
     }
 
-    /** All of a log. */
     static String text(JobView job) {
         return job.log().stream().map(line -> text(line) + "\n").collect(Collectors.joining());
     }
 
-    /** A file's name must not pass for another line, nor command a terminal. */
+    /** Replaces control characters, so that a file name cannot forge a log line or control a terminal. */
     private static String text(JobView.LogLine line) {
         return ((line.level().equals("INFO") ? "" : line.level() + " ")
                         + (line.path().isEmpty() ? "" : line.path() + ": ")

@@ -45,12 +45,11 @@ public record JobsPage(ListFilters query, JobSearchApi.Found found) {
         return Math.max(1, query.number("days", 1, HistoryApi.Period.MOST_DAYS));
     }
 
-    /** How many days were asked for. */
     public long days() {
         return days(query);
     }
 
-    /** The time that the list is of. */
+    /** Describes the period that the list covers. */
     public String period() {
         if (hour(query) > 0) {
             return "in the hour from " + PageFormat.date(Moment.of(hour(query)));
@@ -61,12 +60,10 @@ public record JobsPage(ListFilters query, JobSearchApi.Found found) {
                 : days() == 1 ? "in the last 24 hours" : "in the last " + days() + " days";
     }
 
-    /** How many there are, whatever their outcome. */
     public int all() {
         return found.outcomes().values().stream().mapToInt(n -> n).sum();
     }
 
-    /** The state, in a sentence. */
     public String title() {
         String jobs =
                 query.given("q") == null
@@ -87,7 +84,7 @@ public record JobsPage(ListFilters query, JobSearchApi.Found found) {
                 + period();
     }
 
-    /** Of the bar of an hour, up to 34. */
+    /** Returns the height of an hour's bar in the chart, from 1 to 34. */
     public int height(JobSearchApi.Hour hour) {
         return 1
                 + 33

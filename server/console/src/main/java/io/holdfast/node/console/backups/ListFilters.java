@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The filters of a list, all kept in its URL. Pure. */
 public record ListFilters(String path, Map<String, String> fields) {
-    /** Copies the map. */
     public ListFilters {
         fields = Map.copyOf(fields);
     }
@@ -20,7 +19,7 @@ public record ListFilters(String path, Map<String, String> fields) {
                 path, Stream.of(names).collect(Collectors.toMap(name -> name, visit::field)));
     }
 
-    /** Empty when it is not given. */
+    /** Returns a filter's value; empty if it is not set. */
     public String text(String name) {
         return fields.getOrDefault(name, "");
     }
@@ -29,19 +28,18 @@ public record ListFilters(String path, Map<String, String> fields) {
         return text(name).isBlank() ? null : text(name);
     }
 
-    /** {@code otherwise} when it is no number from 0 to {@code most}. */
+    /** Returns a filter's value, or {@code fallback} if it is not a number from 0 to {@code max}. */
     public long number(String name, long otherwise, long most) {
         return text(name).matches("\\d{1,18}") && Long.parseLong(text(name)) <= most
                 ? Long.parseLong(text(name))
                 : otherwise;
     }
 
-    /** How many rows are passed over. */
     public int skip() {
         return (int) number("skip", 0, 1_000_000);
     }
 
-    /** The address with one filter changed; the list begins anew then. */
+    /** Returns the URL of the list's first page with one filter changed. */
     public String with(String name, Object value) {
         Map<String, Object> next = new TreeMap<>(fields);
         next.remove("skip");

@@ -21,10 +21,10 @@ public final class BackgroundTask<T> {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
-     * How far it is.
+     * The state of one run of the task.
      *
-     * @param id of its operation
-     * @param result once it has succeeded
+     * @param id the operation's id
+     * @param result null until the run has succeeded
      */
     public record Run<T>(
             UUID id,
@@ -35,7 +35,7 @@ public final class BackgroundTask<T> {
 
     private @Nullable Run<T> newest;
 
-    /** Begins it, unless one runs; returns the id of the one that does then. */
+    /** Starts a run unless one is in progress, and returns the id of the current run. */
     synchronized UUID begin(Instant now, Function<UUID, T> work) {
         if (newest != null && newest.running()) {
             return newest.id();
@@ -72,7 +72,7 @@ public final class BackgroundTask<T> {
         return Optional.ofNullable(newest);
     }
 
-    /** The one that runs, for everybody; how it has ended, for the page that has its id. */
+    /** Returns the latest run if it is in progress or has this id. Only the page that started a run shows its outcome. */
     Optional<Run<T>> shown(String id) {
         return newest().filter(run -> run.running() || run.id().toString().equals(id));
     }

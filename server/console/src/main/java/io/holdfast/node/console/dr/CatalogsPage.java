@@ -10,10 +10,9 @@ import java.util.stream.Collectors;
 /**
  * The model of the Catalogs page. Pure.
  *
- * @param needs those about catalogs are kept
+ * @param problems filtered to those about catalogs
  */
 public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
-    /** Picks. */
     public CatalogsPage {
         needs =
                 needs.stream()
@@ -23,7 +22,6 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
                         .toList();
     }
 
-    /** The state in a sentence. */
     public PageHeadline head() {
         String what =
                 "A catalog lists what was backed up, when, and where it is stored. It holds no file names.";

@@ -3,17 +3,16 @@ package io.holdfast.node.console.dr;
 /**
  * One line of a checklist.
  *
- * @param tone {@code good}, {@code warn}, {@code bad}, {@code now} for what goes on, {@code wait} for what is to come
- * @param figure on the right; may be empty, as may the rest
- * @param detail below
- * @param path where its text leads
+ * @param tone {@code good}, {@code warn}, {@code bad}, {@code now} (in progress) or {@code wait} (pending)
+ * @param figure shown on the right; may be empty
+ * @param detail shown below; may be empty
+ * @param path the target of the text's link; may be empty
  */
 public record ChecklistItem(String tone, String text, String figure, String detail, String path) {
     ChecklistItem(String tone, String text, String figure, String detail) {
         this(tone, text, figure, detail, "");
     }
 
-    /** The name of its icon. */
     public String icon() {
         return switch (tone) {
             case "good" -> "check";

@@ -11,13 +11,12 @@ import java.util.Objects;
 /**
  * The model of the Cluster page. Pure.
  *
- * @param members local's first, the witness last
- * @param needs those about nodes and sites are kept
+ * @param members sorted by site: local, DR, witness
+ * @param problems filtered to those about nodes and sites
  */
 public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Need> needs) {
     private static final List<String> ORDER = List.of("local", "dr", "witness");
 
-    /** Sorts and picks. */
     public ClusterPage {
         members =
                 members.stream()
@@ -32,7 +31,6 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                         .toList();
     }
 
-    /** The state in a sentence. */
     public PageHeadline head() {
         List<String> silent =
                 members.stream().filter(m -> !m.reachable()).map(Member::node).toList();
@@ -65,7 +63,6 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                                 : ""));
     }
 
-    /** What a node does, in a word or two. */
     public String does(Member member) {
         boolean led = sites.hasLeader() && member.site().equals(sites.active().site());
         return switch (member.role()) {
@@ -81,7 +78,6 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
         };
     }
 
-    /** The tone of {@link #does}. */
     public String tone(Member member) {
         return switch (does(member)) {
             case "leads" -> "live";

@@ -6,12 +6,14 @@ import io.holdfast.standard.Permission;
 
 /** Shared code of the forms on the DR pages. */
 final class DrFormSupport {
-    /** For the audit. */
     static final String REASON = "in the console";
 
     private DrFormSupport() {}
 
-    /** The gate would refuse it, too; but by then it would have taken the place of somebody else's {@link BackgroundTask}. */
+    /**
+     * Checks the permission early. The node would refuse too, but only after the request had replaced another user's {@link
+     * BackgroundTask}.
+     */
     static void require(ConsoleRequest visit, Permission permission) {
         if (!visit.rights().may(permission)) {
             throw ApiException.forbidden(
@@ -19,12 +21,12 @@ final class DrFormSupport {
         }
     }
 
-    /** Whether the person has typed the word that the form asks for. */
+    /** Whether the user has typed the confirmation word. */
     static boolean confirms(ConsoleRequest visit, String word) {
         return visit.field("word").strip().equalsIgnoreCase(word);
     }
 
-    /** Whether the form was shown in this epoch. An older one was sent twice, or meant another disaster. */
+    /** Whether the form was rendered in the current epoch. An older form is a duplicate, or was meant for an earlier outage. */
     static boolean isOfNow(ConsoleRequest visit) {
         return visit.field("epoch").equals(visit.sites().view().epoch());
     }

@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The model of the Disaster recovery page. Pure.
  *
- * @param ahead what a takeover would meet now
- * @param ledger of the last takeover, where that is of interest
- * @param report of the return after it
- * @param move the switchover that this console has begun
- * @param steps of that
+ * @param readinessChecks the expected effects of a failover now
+ * @param ledger the loss ledger of the last failover, where relevant
+ * @param report the reconcile report of the returned site
+ * @param switchover the switchover that this console has started
+ * @param steps that switchover's steps
  */
 public record DrPage(
         SiteStatusSummary sites,
@@ -38,7 +38,6 @@ public record DrPage(
         List<ChecklistItem> steps,
         Optional<BackgroundTask.Run<RehearsalView>> rehearsal,
         boolean movedWithStandIns) {
-    /** The state in a sentence, and what follows from it. */
     public PageHeadline head() {
         String active = SiteStatusSummary.name(sites.active());
         String passive = SiteStatusSummary.name(sites.passive());
@@ -162,23 +161,22 @@ public record DrPage(
                 || sites.phase() == Phase.MOVING;
     }
 
-    /** Whether something is in progress that is worth a look each second. */
+    /** Whether a switchover or rehearsal is in progress, so that the page should refresh every second. */
     public boolean isBusy() {
         return isMoving() || rehearsal.filter(BackgroundTask.Run::running).isPresent();
     }
 
-    /** The answer to the move, as long as its epoch lasts. */
+    /** Returns the switchover's result while its epoch is the current one. */
     public Optional<SwitchoverView> moved() {
         return move.map(BackgroundTask.Run::result)
                 .filter(done -> done.epoch().equals(sites.view().epoch()));
     }
 
-    /** Why the move has not succeeded. */
     public @Nullable ApiException moveError() {
         return move.map(BackgroundTask.Run::error).orElse(null);
     }
 
-    /** From DR to local: what is done, what is due, and what comes then. */
+    /** Returns the completed, current and pending steps of a failback. */
     public List<ChecklistItem> wayHome() {
         Phase phase = sites.phase();
         StandingView.Change change = sites.view().change();
@@ -230,7 +228,7 @@ public record DrPage(
         return way;
     }
 
-    /** What stands in the way of a move, and is not said by the page itself. */
+    /** Returns the problems that block a switchover and that the page does not otherwise show. */
     public static List<StatusView.Need> obstacles(List<StatusView.Need> needs) {
         return needs.stream()
                 .filter(n ->
@@ -239,7 +237,7 @@ public record DrPage(
                 .toList();
     }
 
-    /** What has become of a job of the loss ledger: the tone and text of its badge. */
+    /** Returns the badge for the outcome of a job in the loss ledger. */
     public static ChecklistItem fate(LossLedgerView.Entry entry) {
         return switch (Objects.requireNonNullElse(entry.resolution(), entry.state())) {
             case "MERGED" -> new ChecklistItem("good", "merged", "", "");

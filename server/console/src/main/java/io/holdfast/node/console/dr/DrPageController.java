@@ -73,7 +73,7 @@ class DrPageController {
                         move.isPresent() && hasStandIns(visit)));
     }
 
-    /** True also if unknown, as while no node leads. */
+    /** Also returns true if the answer is unknown, for example while there is no leader. */
     private static boolean hasStandIns(ConsoleRequest visit) {
         try {
             return visit.api().clients().stream()

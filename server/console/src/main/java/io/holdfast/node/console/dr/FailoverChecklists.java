@@ -24,7 +24,7 @@ public final class FailoverChecklists {
 
     private FailoverChecklists() {}
 
-    /** What a takeover by the passive site would meet now. */
+    /** Returns the expected effects of a failover to the passive site now. */
     static List<ChecklistItem> ahead(
             SiteStatusSummary sites,
             OutlookView outlook,
@@ -131,7 +131,7 @@ public final class FailoverChecklists {
                         "/storage");
     }
 
-    /** Of a site that is silent nobody can say that nothing is lost. */
+    /** Describes the possible data loss. Never promises that there is none while the active site is unreachable. */
     private static ChecklistItem loss(SiteStatusSummary sites, List<LossLedgerView.Entry> atRisk) {
         String count = atRisk.isEmpty() ? "" : PageFormat.count(atRisk.size(), "job");
         String whose = some(atRisk.stream().map(LossLedgerView.Entry::clientName).toList());
@@ -166,7 +166,7 @@ public final class FailoverChecklists {
                 "/jobs");
     }
 
-    /** The steps of a move: from its answer, or else as far as the node says that it has come. */
+    /** Returns the steps of a failover or switchover: from its result or, while it runs, from the node's progress. */
     static <T> List<ChecklistItem> steps(
             Optional<BackgroundTask.Run<T>> move,
             Function<T, List<StepView>> ofAnswer,
@@ -204,14 +204,14 @@ public final class FailoverChecklists {
         return new ChecklistItem("good", step.title(), millis(step.millis()), "");
     }
 
-    /** {@code 7 ms}, {@code 1.8 s}; a dash for what never happened. */
+    /** Formats a duration as {@code 7 ms} or {@code 1.8 s}, and null as a dash. */
     public static String millis(@Nullable Long millis) {
         return millis == null
                 ? "–"
                 : millis < 1000 ? millis + " ms" : PageFormat.span(millis / 1000.0);
     }
 
-    /** The first few names, each once, and how many more there are. */
+    /** Joins the first few distinct names, followed by the number of the rest. */
     public static String some(List<String> names) {
         List<String> all = names.stream().distinct().toList();
         return String.join(", ", all.stream().limit(NAMED).toList())

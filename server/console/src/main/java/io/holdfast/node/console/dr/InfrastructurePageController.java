@@ -23,7 +23,7 @@ import java.util.function.Function;
 class InfrastructurePageController {
     private static final Duration FRESH = Duration.ofSeconds(5);
 
-    /** For what has every store asked. */
+    /** For queries that contact every store. */
     private static final Duration SLOW = Duration.ofMinutes(1);
 
     private final BackgroundTask<List<GcPlanView.Store>> plan = new BackgroundTask<>();
@@ -71,7 +71,7 @@ class InfrastructurePageController {
                                         .value())));
     }
 
-    /** Each store walks through all its backups for it: so it is made when somebody asks, and one at a time. */
+    /** The plan makes each store walk all its backups, so it is computed only on demand, and one at a time. */
     @Get("/storage/why")
     HttpResponse<?> why(ConsoleRequest visit) {
         DrFormSupport.require(visit, Permission.VIEW);

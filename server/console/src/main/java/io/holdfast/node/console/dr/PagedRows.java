@@ -7,16 +7,14 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * One page of fifty rows of a list. Where they begin is in the address, under the id of their section.
+ * One page of fifty rows of a list. The offset is a URL parameter named after the list's section.
  *
- * @param before how many are left out above
- * @param all how many there are
- * @param next the address of those below; after the last, of the first
+ * @param nextLink the URL of the next page; on the last page, that of the first
  */
 public record PagedRows<T>(List<T> shown, int before, int all, String next) {
     private static final int MOST = 50;
 
-    /** Those that the address asks for. */
+    /** Returns the page of rows that the URL selects. */
     public static <T> PagedRows<T> of(ConsoleRequest visit, String section, List<T> all) {
         int wanted = Objects.requireNonNullElse(Ints.tryParse(visit.field(section)), 0);
         int from = wanted < 0 || wanted >= all.size() ? 0 : wanted;

@@ -22,8 +22,8 @@ import java.util.Set;
 /**
  * The model of the page for storage and garbage collection. Pure.
  *
- * @param stores each once, however many devices it serves
- * @param needs those about stores are kept
+ * @param stores each store once, however many devices it serves
+ * @param problems filtered to those about stores
  */
 public record StoragePage(
         List<Store> stores,
@@ -49,7 +49,6 @@ public record StoragePage(
                     "deletion-fails",
                     "deletion-waits");
 
-    /** Picks. */
     public StoragePage {
         Set<String> seen = new HashSet<>();
         stores = stores.stream().filter(s -> seen.add(s.endpoint())).toList();
@@ -59,7 +58,6 @@ public record StoragePage(
                         .toList();
     }
 
-    /** The state in a sentence. */
     public PageHeadline head() {
         if (stores.isEmpty()) {
             return new PageHeadline(
@@ -92,12 +90,11 @@ public record StoragePage(
                         + "Verified monthly. No errors found.");
     }
 
-    /** Whether something of this kind needs attention. */
     public boolean has(String kind) {
         return needs.stream().anyMatch(n -> n.kind().equals(kind));
     }
 
-    /** When a store is full, or why nobody can say. */
+    /** Describes when the store will be full, or why that is unknown. */
     public String outlook(Store store) {
         return forecasts.known().stream()
                 .flatMap(List::stream)
@@ -129,14 +126,14 @@ public record StoragePage(
                                 (double) backups.get() / onDisk));
     }
 
-    /** Of all clients together; empty when that of any is unknown. */
+    /** Returns the total size of all clients' backups; empty if any client's is unknown. */
     public static Optional<Long> backupBytes(HistoryView history) {
         return history.clients().stream().anyMatch(client -> client.backupBytes() == null)
                 ? Optional.empty()
                 : Optional.of(history.clients().stream().mapToLong(StoragePage::size).sum());
     }
 
-    /** Of all backups of a client; 0 when unknown. */
+    /** Returns the size of a client's backups in bytes; 0 if unknown. */
     public static long size(HistoryView.Client client) {
         return Objects.requireNonNullElse(client.backupBytes(), 0L);
     }
@@ -150,7 +147,7 @@ public record StoragePage(
                 .toList();
     }
 
-    /** How the collection stands: what it waits for, and a line for each store. */
+    /** Returns the status of garbage collection: what it waits for, and a line for each store. */
     public static List<ChecklistItem> collection(GcView gc) {
         List<ChecklistItem> lines = new ArrayList<>();
         gc.waits()

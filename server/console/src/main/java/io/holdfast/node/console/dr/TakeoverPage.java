@@ -10,14 +10,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page that guides an emergency failover. Its state is the cluster's, not a browser's: a reload, a second person and the command line
- * all lead to the same one. Pure.
+ * The page that guides an emergency failover. Its state comes from the cluster, so it survives a reload and is shared by all
+ * users and the command line. Pure.
  *
- * @param move the takeover that this console has begun
- * @param insists whether the person has asked to take over from a site that answers
- * @param wasLost whether this console has lately shown the other site as lost
- * @param ahead what taking over does
- * @param steps of the move
+ * @param failover the failover that this console has started
+ * @param forceRequested whether the user has asked to take over from a reachable site
+ * @param wasLost whether this console has recently shown the other site as lost
+ * @param readinessChecks the expected effects of the failover
+ * @param steps the failover's steps
  */
 public record TakeoverPage(
         SiteStatusSummary sites,
@@ -27,28 +27,26 @@ public record TakeoverPage(
         boolean wasLost,
         List<ChecklistItem> ahead,
         List<ChecklistItem> steps) {
-    /** What is typed in the place of the cluster's name, against the pre-flight's advice. */
+    /** The confirmation to type instead of the cluster's name, to override the preflight check. */
     static final String FORCE = "force";
 
-    /** What the page shows. */
     public enum State {
-        /** The other site is silent: three steps, and the button. */
+        /** The other site is unreachable: the page offers the failover. */
         LOST,
-        /** The same, against the pre-flight's advice. */
+        /** The failover is offered, but overrides the preflight check. */
         NEEDS_FORCE,
-        /** The other site answers: no button. */
+        /** The other site is reachable: no failover is offered. */
         ANSWERS,
-        /** Not even force would help at this node. */
+        /** This node cannot take over, even with force. */
         REFUSED,
-        /** The steps, as they end. */
+        /** The failover is in progress. */
         RUNNING,
         /** This site has taken over. */
         DONE,
-        /** This site is active as on every day, or the only one. */
+        /** This site is active in normal operation, or is the only site. */
         NOTHING
     }
 
-    /** What the page shows. */
     public State state() {
         if (move.filter(BackgroundTask.Run::running).isPresent()
                 || SiteStatusSummary.takesOver(sites.here())) {
@@ -71,7 +69,6 @@ public record TakeoverPage(
         return verdict == PreflightView.Verdict.ALLOWED ? State.LOST : State.NEEDS_FORCE;
     }
 
-    /** The state in a sentence. */
     public String title() {
         String there = "The " + SiteStatusSummary.name(sites.there()) + " site";
         return switch (state()) {
@@ -84,28 +81,26 @@ public record TakeoverPage(
         };
     }
 
-    /** The answer to the move, as long as its epoch lasts. */
+    /** Returns the failover's result while its epoch is the current one. */
     public Optional<FailoverView> done() {
         return move.map(BackgroundTask.Run::result)
                 .filter(done -> done.epoch().equals(sites.view().epoch()));
     }
 
-    /** Why the move has not succeeded. */
     public @Nullable ApiException error() {
         return move.map(BackgroundTask.Run::error).orElse(null);
     }
 
-    /** What has to be typed. */
     public String word() {
         return state() == State.NEEDS_FORCE ? FORCE : sites.view().name();
     }
 
-    /** What stands against it, in the node's words. */
+    /** Returns the preflight check's objections. */
     public List<String> refusals() {
         return preflight.known().map(PreflightView::refusals).orElse(List.of());
     }
 
-    /** The same on the command line. */
+    /** Returns the equivalent {@code holdfast} command. */
     public String command() {
         String plain =
                 sites.here().site().equals("dr")
@@ -114,7 +109,7 @@ public record TakeoverPage(
         return state() == State.NEEDS_FORCE ? plain + " --force" : plain;
     }
 
-    /** What a telephone dials: {@code +49 (0)30 1} is written for those at home, too. */
+    /** Returns the contact's {@code tel:} link, without the domestic prefix in numbers such as {@code +49 (0)30 1}. */
     public static String dial(StandingView.Contact contact) {
         String phone = contact.phone();
         return "tel:"

@@ -37,7 +37,7 @@ class TakeoverPageController {
         boolean open =
                 move.filter(BackgroundTask.Run::running).isEmpty()
                         && !sites.is(sites.here()).equals("active");
-        // A verdict is of no use once a node has come, gone or changed its role.
+        // A cached verdict is invalid once a node has joined, left or changed its role.
         String question =
                 "preflight "
                         + sites.here().nodes()

@@ -15,7 +15,7 @@ import java.util.Optional;
 final class TakeoverRedirectRule implements PageRedirectRule {
     private static final String LATER = "__Host-later";
 
-    /** A person must be able to get in and out. */
+    /** Never redirected, so that users can still sign in and out. */
     private static final List<String> FREE = List.of("/takeover", "/account", "/login", "/logout");
 
     @Override
@@ -32,7 +32,7 @@ final class TakeoverRedirectRule implements PageRedirectRule {
         return now ? Optional.of("/takeover") : Optional.empty();
     }
 
-    /** Lets a browser see the other pages during this silence, and not during the next. */
+    /** Returns a cookie that suppresses the redirect for the current outage only. */
     static Cookie later(ConsoleRequest visit) {
         return Cookie.of(LATER, silence(visit))
                 .path("/")

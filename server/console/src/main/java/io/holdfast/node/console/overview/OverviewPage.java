@@ -22,13 +22,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The model of the console's first page. Pure.
+ * The model of the console's home page. Pure.
  *
- * @param history of 30 days; empty when the node could not tell
- * @param running the newest of the open jobs
- * @param rehearsals the newest first; empty when unknown, or not for this person
- * @param seesAll whether this person may see the whole cluster
- * @param unknown why parts are missing
+ * @param history the last 30 days; empty if unavailable
+ * @param runningJobs the newest open jobs
+ * @param rehearsals newest first; empty if unavailable or hidden from this user
+ * @param canViewAll whether the user may see the whole cluster
+ * @param errors why parts are missing
  */
 public record OverviewPage(
         StatusView status,
@@ -53,7 +53,7 @@ public record OverviewPage(
     /** A row of the table of outcomes. */
     public record Period(String name, int days, Outcomes outcomes) {}
 
-    /** Whether all is well. It never speaks of both sites while one of them, or its store, is silent. */
+    /** Summarizes the cluster's health. Never claims safety at both sites while a site or its store is unreachable. */
     public String title() {
         if (!answers(status.activeSite())) {
             return "The active site, " + status.activeSite() + ", does not answer";
@@ -102,7 +102,6 @@ public record OverviewPage(
                 + (status.needs().size() == 1 ? " needs attention" : " need attention");
     }
 
-    /** What stands below the title. */
     public String lead() {
         if (status.mode().equals("DR") && answers("dr")) {
             return (answers("local") ? "Local answers. " : "")
@@ -129,7 +128,7 @@ public record OverviewPage(
                 : "Nothing needs attention.";
     }
 
-    /** Up to four. */
+    /** Returns the key figures below the title, at most four. */
     public List<Figure> figures() {
         List<Figure> figures = new ArrayList<>(List.of(risk()));
         periods().stream()
@@ -229,7 +228,7 @@ public record OverviewPage(
         return rehearsed(all.getFirst());
     }
 
-    /** The time alone would hide that DR may take over and serve nobody. */
+    /** Shows the rehearsal's coverage with its time, since a fast failover may still serve no client. */
     static Figure rehearsed(OutlookView.Rehearsal last) {
         Long millis = last.rto().writable();
         Moment at = last.started();
@@ -253,7 +252,7 @@ public record OverviewPage(
                         + (coverage == null ? "" : ": " + coverage.text()));
     }
 
-    /** Empty when the outcomes are unknown. */
+    /** Returns the backup outcomes of the last day, week and month; empty if unknown. */
     public List<Period> periods() {
         return history.filter(h -> h.unknown() == null)
                 .map(h ->
@@ -264,15 +263,14 @@ public record OverviewPage(
                 .orElse(List.of());
     }
 
-    /** The most urgent ones. */
     public List<Problem> needs() {
         return fold(status.needs());
     }
 
-    /** @param more the further problems of its kind, which have no line of their own */
+    /** @param similarCount how many more problems of this kind have no line of their own */
     public record Problem(ActionItem item, boolean critical, int more) {}
 
-    /** If there are too many, each kind gets one line, so that repeats hide nothing worse. */
+    /** Lists the problems, worst first. If there are too many, each kind gets one line, so that repeats do not hide other kinds. */
     static List<Problem> fold(List<StatusView.Need> needs) {
         return needs.stream()
                 .sorted(NeedSeverity.WORST_FIRST)
@@ -292,12 +290,11 @@ public record OverviewPage(
                 .toList();
     }
 
-    /** Of the chart, oldest first. */
+    /** Returns the days of the chart, oldest first. */
     public List<HistoryView.Day> days() {
         return history.map(HistoryView::days).orElse(List.of());
     }
 
-    /** Noon of a day, in epoch seconds. */
     public static long noon(HistoryView.Day day) {
         return LocalDate.parse(day.date()).atTime(12, 0).toEpochSecond(ZoneOffset.UTC);
     }

@@ -82,7 +82,7 @@ class OverviewPageController {
         return api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, RUNNING));
     }
 
-    /** Not by the outlook, which tries every address of every client. */
+    /** Reads the reports directly: {@code NodeApi.outlook} would resolve every address of every client. */
     private static List<OutlookView.Rehearsal> rehearsals(NodeApi api) {
         return RehearsalReports.inShort(
                 api.resources(Resource.Type.REHEARSAL.word()).stream()

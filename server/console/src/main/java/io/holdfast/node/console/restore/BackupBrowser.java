@@ -48,7 +48,7 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
         }
     }
 
-    /** The newest good backup of the client that is named, until the day that is. */
+    /** Returns the requested client's newest good backup, up to the requested day if there is one. */
     PieceView newest() {
         String client = visit.field("client").strip();
         String day = visit.field("day");
@@ -140,7 +140,7 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                         false,
                         via.isEmpty() ? null : via,
                         via.isEmpty() ? null : grants.get(visit, piece, via));
-        return visit.api().ls(listing); // never kept: some dozen large folders would fill the heap
+        return visit.api().ls(listing); // not cached: large folders would fill the heap
     }
 
     private FoundView history(PieceView piece, String path) {

@@ -29,7 +29,7 @@ final class ReadGrantCache {
                     .<Key, String>build()
                     .asMap();
 
-    /** Passphrases and passwords are tried in one queue: guesses here must not keep people from signing in. */
+    /** Limits concurrent passphrase checks. They share a queue with password checks, and must not block sign-ins. */
     private final Semaphore tries = new Semaphore(2);
 
     boolean has(ConsoleRequest visit, PieceView piece, String reader) {
@@ -37,10 +37,10 @@ final class ReadGrantCache {
     }
 
     /**
-     * The one that is held, or a new one from the form's passphrase.
+     * Returns the cached grant, or creates one from the form's passphrase.
      *
-     * @return null when the piece is the reader's own
-     * @throws ApiException when the passphrase is missing or wrong
+     * @return null if the reader needs no grant, as for its own backup
+     * @throws ApiException if the passphrase is missing or wrong
      */
     @Nullable String get(ConsoleRequest visit, PieceView piece, String reader) throws IOException {
         Key key = new Key(visit.name(), piece.piece(), reader);

@@ -24,10 +24,10 @@ import java.util.stream.Collectors;
  * @param active the clients that are backed up now
  */
 public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> active) {
-    /** Others can be typed. */
+    /** Limits only the suggestions; any other client's name can be typed. */
     private static final int MOST_OFFERED = 200;
 
-    /** @throws ApiException when the person may restore none at all */
+    /** @throws ApiException if the user may not restore any client */
     static RestorableClients of(ConsoleRequest visit) {
         Rights rights = visit.rights();
         if (!rights.maySomewhere(Permission.RESTORE)) {
@@ -58,17 +58,15 @@ public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> 
                         .collect(Collectors.toSet()));
     }
 
-    /** The names of the first so many. */
     public List<String> names(int most) {
         return all.stream().map(ResourceView::name).limit(most).toList();
     }
 
-    /** The names that a field suggests. */
     public List<String> offered() {
         return names(MOST_OFFERED);
     }
 
-    /** The same of those that could receive another client's backup now. */
+    /** Returns the names of other clients that could receive this backup now. */
     public List<String> offeredFor(PieceView piece) {
         return all.stream()
                 .filter(client -> hasAgent(client) && !client.id().equals(piece.client()))

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * The second restore step: one path in one backup, and its other available versions. Pure.
  *
  * @param path absolute
- * @param via the other client whose agent opens the backup; empty for its own
- * @param entries what the agent lists of the path
- * @param skip how many of them were on pages before
- * @param backups the client's, newest first
- * @param silent catalogs that may have more of them
- * @param history what a search for just this path has found; null when none was possible
+ * @param viaClient the other client whose agent opens the backup; empty for the backup's own client
+ * @param entries the agent's listing of the path
+ * @param offset how many entries are on earlier pages
+ * @param backups the client's backups, newest first
+ * @param unreachableCatalogs catalogs that may list more backups
+ * @param history the versions of this path; null if no search was possible
  * @param error why there are no entries
  */
 public record RestoreBrowsePage(
@@ -39,14 +39,17 @@ public record RestoreBrowsePage(
         @Nullable ApiException error,
         boolean downloadable) {
 
-    /** Those of the path, newest first; none when they are unknown. */
+    /** Returns the versions of the path, newest first; empty if unknown. */
     public List<FoundView.Version> versions() {
         return history == null || history.hits().isEmpty()
                 ? List.of()
                 : history.hits().getFirst().versions();
     }
 
-    /** Whether this backup is known to have that version. One that went and came back has others between its backups. */
+    /**
+     * Whether this backup is known to contain the version. The time range of a version that reappeared also spans other
+     * versions.
+     */
     public boolean has(FoundView.Version version) {
         if (version.piece().equals(piece.piece())) {
             return true;
@@ -69,7 +72,7 @@ public record RestoreBrowsePage(
                 && piece.backupTime().micros() <= version.last().micros();
     }
 
-    /** What the list of versions lacks, in sentences. */
+    /** Returns messages that say why the list of versions may be incomplete. */
     public List<String> unknown() {
         if (history == null) {
             return List.of("Versions are unknown: only the client's own agent can list them");
@@ -85,7 +88,7 @@ public record RestoreBrowsePage(
                 .toList();
     }
 
-    /** Whether the path is no folder. A backup of one file lists like a folder that holds nothing but its namesake. */
+    /** Whether the path is a file. A single-file backup is listed like a folder that holds only a file of the same name. */
     public boolean isFile() {
         if (entries.size() != 1 || entries.getFirst().type().equals("directory")) {
             return false;
@@ -97,12 +100,11 @@ public record RestoreBrowsePage(
                 : listed.equals(RestoreSelection.below(piece.root(), path));
     }
 
-    /** Whether no agent has opened the backup. */
+    /** Whether no agent could open the backup. */
     public boolean isClosed() {
         return error != null && error.kind() != ApiException.Kind.NOT_FOUND;
     }
 
-    /** The entries on this page. */
     public List<EntryView> rows() {
         return entries.stream()
                 .filter(entry -> !entry.tellsOfMore())
@@ -111,7 +113,7 @@ public record RestoreBrowsePage(
                 .toList();
     }
 
-    /** Which of the entries these are. */
+    /** Describes the range shown, such as {@code 1 to 50 of 120 items}. */
     public String range() {
         boolean cut = !entries.isEmpty() && entries.getLast().tellsOfMore();
         return (entries.size() > RestoreJobPageModel.ROWS

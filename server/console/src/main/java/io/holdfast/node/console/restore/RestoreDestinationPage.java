@@ -8,11 +8,11 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The third step: the restore's destination, as the form has it. Pure.
+ * The third restore step: the destination form. Pure.
  *
- * @param place {@code beside}, {@code replace}, {@code missing} or {@code other}
- * @param target folder, for the first and the last of these
- * @param client name of the other one
+ * @param placement {@code beside}, {@code replace}, {@code missing} or {@code other}
+ * @param target the target folder, for {@code beside} and {@code other}
+ * @param client the target client, for {@code other}
  */
 public record RestoreDestinationPage(
         RestorableClients clients,
@@ -21,7 +21,10 @@ public record RestoreDestinationPage(
         String target,
         String client,
         @Nullable ApiException error) {
-    /** With the choice that overwrites nothing. {@code via} is the other client that has opened the backup, or empty. */
+    /**
+     * Returns the initial form, which overwrites nothing. {@code viaClient} is the other client that opened the backup, or
+     * empty.
+     */
     static RestoreDestinationPage first(
             RestorableClients clients, RestoreSelection selection, String via, Instant now) {
         return new RestoreDestinationPage(

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Serves the steps of the Restore page. */
 @PageController
 class RestorePageController {
-    /** A small job is over by then, so that its next page has the outcome, also without script. */
+    /** A small job ends within this time, so that the next page shows its outcome even without JavaScript. */
     private static final Duration MOMENT = Duration.ofSeconds(2);
 
     private static final Duration POLL = Duration.ofMillis(100);
@@ -141,7 +141,7 @@ class RestorePageController {
         return visit.page(step.isDryRun() ? "restore/review" : "restore/progress", step);
     }
 
-    /** Does what a dry run has tried. */
+    /** Starts the restore that the dry run with this id has checked. */
     @Post("/restore/jobs/{id}")
     HttpResponse<?> start(ConsoleRequest visit, UUID id) throws IOException, InterruptedException {
         var _ = RestorableClients.of(visit);
@@ -164,7 +164,7 @@ class RestorePageController {
         }
     }
 
-    /** Starts a job, and answers its address. */
+    /** Starts a job, and returns the URL of its page. */
     private String begin(ConsoleRequest visit, RestorePlan plan, boolean dryRun, @Nullable UUID id)
             throws IOException, InterruptedException {
         JobView job =
@@ -182,8 +182,7 @@ class RestorePageController {
                 job = visit.api().job(job.id());
             }
         } catch (ApiException e) {
-            // It has begun, so this is no refusal of the form. Its own page says what is known of
-            // it.
+            // The job has started, so this is not a form error. The job's page shows its state.
         }
         return "/restore/jobs/" + job.id();
     }
@@ -227,7 +226,7 @@ class RestorePageController {
         }
     }
 
-    /** 0 where the field has none. */
+    /** Returns a numeric field's value; 0 if it is missing or invalid. */
     static long number(ConsoleRequest visit, String field) {
         return visit.field(field).matches("\\d{1,18}") ? Long.parseLong(visit.field(field)) : 0;
     }

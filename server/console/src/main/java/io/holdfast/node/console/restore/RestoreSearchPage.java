@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The first restore step: a file name search and its results. Pure.
  *
- * @param client the only one that is searched; empty for all
- * @param found null before a search, and with an error
+ * @param client the client to search; empty for all
+ * @param results null before a search, and after an error
  */
 public record RestoreSearchPage(
         RestorableClients clients,
@@ -26,7 +26,7 @@ public record RestoreSearchPage(
 
     private static final int DAYS = 90;
 
-    /** The state in a sentence; it never says "nothing" of what was not searched. */
+    /** Summarizes the results, and says so if some backups could not be searched. */
     public String title() {
         if (found == null) {
             return clients.all().isEmpty()
@@ -43,7 +43,7 @@ public record RestoreSearchPage(
                 + (found.gaps().isEmpty() ? "" : " in what could be searched");
     }
 
-    /** The same search at the command line. */
+    /** Returns the equivalent {@code holdfast} command. */
     public String command() {
         List<String> words =
                 new ArrayList<>(
@@ -52,7 +52,6 @@ public record RestoreSearchPage(
         return PageLinks.command(words.toArray(String[]::new));
     }
 
-    /** The page with the versions of a hit. */
     public static String link(FoundView.Hit hit) {
         return PageLinks.to(
                 "/restore", "piece", hit.versions().getFirst().piece(), "path", hit.path());

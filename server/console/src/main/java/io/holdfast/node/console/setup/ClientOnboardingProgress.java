@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A new client's progress towards its first backup.
  *
- * @param agents that at local, and its stand-in at DR if it has one
- * @param ready whether the one at the active site has joined
- * @param backup its newest; absent before the first
- * @param unknown why its jobs are not known; else empty
+ * @param agents the agent at the local site, and that of the stand-in at DR if there is one
+ * @param ready whether the agent at the active site has joined
+ * @param backup the newest backup job; null before the first
+ * @param jobsError why the client's jobs are unknown; otherwise empty
  */
 public record ClientOnboardingProgress(
         String name,
@@ -44,29 +44,31 @@ public record ClientOnboardingProgress(
         @Nullable JobView backup,
         String unknown) {
     /**
-     * One agent.
+     * The enrolment state of one agent.
      *
-     * @param line to paste there; absent once it is used, and for all but who has just added the client
+     * @param joinCommand null once used, and for all users but the one who just added the client
      */
     public record Agent(String site, String host, boolean joined, @Nullable Line line) {}
 
-    /** A line to paste, as {@code client add --json} has it. */
+    /** A join command, as {@code client add --json} prints it. */
     public record Line(String invitation, String line, String until) {
-        /** When it expires. */
         public Moment end() {
             return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse(until)));
         }
     }
 
-    /** What {@code client add --json} prints. */
+    /** The output of {@code client add --json}. */
     record Added(Lines result) {}
 
     record Lines(List<Line> join) {}
 
-    /** The form that comes before. */
+    /** The model of the form that adds the client. */
     public record Form(CommandForm form, @Nullable ApiException error) {}
 
-    /** An agent has joined when the cluster state has its key, and it has handed its invitation back: then it listens. Pure. */
+    /**
+     * Returns the client's agents. One has joined, and is listening, once the cluster state has its key and no longer its
+     * invitation. Pure.
+     */
     static List<Agent> agents(Resource resource, List<String> invitations, List<Line> lines) {
         ClientResource client = ClientResource.of(resource);
         List<Agent> agents = new ArrayList<>();
@@ -86,19 +88,17 @@ public record ClientOnboardingProgress(
         return agents;
     }
 
-    /** Whether a backup runs. */
     public boolean isRunning() {
         return backup != null && backup.state() == JobView.State.OPEN;
     }
 
-    /** Whether the newest one can be restored. */
+    /** Whether the newest backup has completed. */
     public boolean isBackedUp() {
         return backup != null
                 && (backup.state() == JobView.State.COMPLETE
                         || backup.state() == JobView.State.COMPLETE_WITH_WARNINGS);
     }
 
-    /** The state in a sentence. */
     public String title() {
         if (backup != null && isBackedUp()) {
             return name
@@ -170,7 +170,7 @@ public record ClientOnboardingProgress(
                 .toResource();
     }
 
-    /** Those that a page has made for the client, unless the person has made newer ones since. */
+    /** Returns the join commands of the user's latest run that added or enrolled the client; empty unless that run printed JSON. */
     static List<Line> lines(List<CommandRun> runs, String name) {
         return runs.stream()
                 .filter(run ->

@@ -6,12 +6,12 @@ import java.util.List;
 /**
  * The rows of a long list that one page shows.
  *
- * @param field of the query, which says how many are passed over
+ * @param offsetParam the query parameter that holds the offset
  */
 public record PaginationWindow<T>(List<T> rows, String field, int from, int all) {
     private static final int ROWS = 50;
 
-    /** Those that the visitor asks for. */
+    /** Returns the page of rows that the URL selects. */
     public static <T> PaginationWindow<T> of(ConsoleRequest visit, String field, List<T> list) {
         int from =
                 visit.field(field).matches("\\d{1,9}")
@@ -21,7 +21,6 @@ public record PaginationWindow<T>(List<T> rows, String field, int from, int all)
                 list.stream().skip(from).limit(ROWS).toList(), field, from, list.size());
     }
 
-    /** How many come before the next ones. */
     public int end() {
         return from + rows.size();
     }

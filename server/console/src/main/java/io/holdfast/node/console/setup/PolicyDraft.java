@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A policy being edited, with the impact of saving it.
  *
- * @param was what it has now, by the keys of its form
- * @param changes what was typed in the place of that
- * @param map absent while it is no policy
- * @param wrong why it cannot be saved; else empty
- * @param expiring how many real points would expire, as the leader says; -1 when it has not
- * @param says about those, and what else it costs
+ * @param originalValues the stored values, by form field key
+ * @param changes the values that the user changed
+ * @param calendar null while the draft is invalid
+ * @param error why the draft cannot be saved; otherwise empty
+ * @param expiringBackups how many existing backups would expire, by the leader's forecast; -1 if unknown
+ * @param impactMessages descriptions of that expiry and of other consequences
  */
 public record PolicyDraft(
         String name,
@@ -42,12 +42,11 @@ public record PolicyDraft(
         String wrong,
         long expiring,
         List<String> says) {
-    /** The fields that its form has. */
     public static final List<String> KEYS = List.of("rpo", "green-at", "retention");
 
     private static final int MOST_SAID = 5;
 
-    /** Pure, but for the forecast, which is asked only where something has changed. */
+    /** Builds a draft. Pure, except for the forecast, which is requested only if the policy has changed. */
     static PolicyDraft of(
             ResourceView stored,
             long clients,
@@ -93,7 +92,7 @@ public record PolicyDraft(
                 verdict.says());
     }
 
-    /** What saving would do. */
+    /** The impact of saving the draft. */
     private record Verdict(String wrong, long expiring, List<String> says) {
         static final Verdict SAME =
                 new Verdict("", 0, List.of("The same as now: nothing expires by saving this."));
@@ -143,17 +142,16 @@ public record PolicyDraft(
         }
     }
 
-    /** The same, which cannot be saved because its fields make no rule. */
+    /** Returns a copy that cannot be saved, because its retention fields are invalid. */
     PolicyDraft refused(String why) {
         return new PolicyDraft(name, clients, was, changes, null, why, 0, List.of());
     }
 
-    /** What stands in a field. */
     public String value(String key) {
         return changes.getOrDefault(key, was.getOrDefault(key, ""));
     }
 
-    /** The usual RPOs and its own, as they are typed, the shortest first. */
+    /** Returns the common RPOs and the policy's own, in input format, shortest first. */
     public List<String> rpos() {
         return Stream.of("15m", "1h", "4h", "6h", "12h", "1d", was.getOrDefault("rpo", ""))
                 .filter(rpo -> !rpo.isEmpty())
@@ -162,7 +160,6 @@ public record PolicyDraft(
                 .toList();
     }
 
-    /** What saving runs. */
     public FilledCommandForm command() {
         Map<String, String> values =
                 new HashMap<>(
@@ -171,7 +168,6 @@ public record PolicyDraft(
         return FilledCommandForm.of("policy set", values);
     }
 
-    /** What the button says. */
     public String button() {
         if (expiring > 0) {
             return "Save, and let " + PageFormat.count(expiring, "backup") + " expire…";

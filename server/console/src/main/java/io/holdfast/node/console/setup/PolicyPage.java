@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The model of the policy list and editor.
  *
- * @param draft absent where there is no policy
- * @param keep the fields of the draft's retention
- * @param error why saving was not begun
+ * @param draft null if there is no policy
+ * @param retention the draft's retention fields
+ * @param error why the save command was not started
  */
 public record PolicyPage(
         PolicySummaries all,
@@ -108,7 +108,7 @@ public record PolicyPage(
         }
     }
 
-    /** Where points would expire, the command stops, and its own page asks for the cluster's name. */
+    /** Saves the draft. If backups would expire, the command stops, and its own page asks for confirmation. */
     static HttpResponse<?> save(ConsoleRequest visit, CommandRunner commands) {
         boolean trying = !visit.field("try").isEmpty();
         if (!trying) {

@@ -30,21 +30,19 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
     /** Whether the targets of a policy are met, with a colour and the reason. */
     public record Verdict(String tone, String word, String why) {}
 
-    /** One policy. */
     public record Policy(
             String name, String backsUp, String goodAt, String keeps, long clients, Verdict met) {}
 
-    /** One group. */
     public record Group(GroupResource is, long clients) {}
 
-    /** One schedule, with how many groups have it. */
+    /** A schedule, with the number of groups that use it. */
     public record Schedule(String name, String when, String level, long groups) {}
 
     /**
-     * Reads them.
+     * Builds the summaries.
      *
-     * @param resources those of a type
-     * @param backups how each client stands; one that is missing is not known
+     * @param resources looks up the resources of a type
+     * @param clientStatuses the clients' backup status; a missing client counts as not measured
      */
     static PolicySummaries of(
             Function<String, List<ResourceView>> resources, List<ClientView> backups) {
@@ -157,7 +155,7 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                         "good", "yes", slowest > 0 ? "slowest: " + PageFormat.span(slowest) : "");
     }
 
-    /** Words that go on after "good when it is". */
+    /** Returns the words that complete "good when it is". */
     public static String goodAt(PolicyResource.GreenAt level) {
         return switch (level) {
             case LOCAL -> "at the active site";
@@ -180,12 +178,12 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                 .replaceFirst("^P[^,]+", retention.keepFor().map(PolicySummaries::span).orElse(""));
     }
 
-    /** {@code 6 h}, {@code 30 days}. */
+    /** Formats a duration, such as {@code 6 h} or {@code 30 days}. */
     public static String span(Duration time) {
         return PageFormat.span((double) time.toSeconds());
     }
 
-    /** The common ones in words, any other as it is written. */
+    /** Describes a common schedule in words, and any other by its cron expression. */
     static String when(ScheduleResource schedule) {
         return begins(schedule)
                 + schedule.window().map(window -> ", spread until " + window.closes()).orElse("");
@@ -215,7 +213,6 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                 + zone;
     }
 
-    /** The state in a sentence. */
     public String title() {
         List<Policy> missed = policies.stream().filter(p -> p.met().tone().equals("warn")).toList();
         if (!missed.isEmpty()) {

@@ -29,13 +29,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The Replication rows and the users of each, computed by the same resolver that jobs use. Pure; one look-up for each client,
+ * The Replication rows and the users of each, computed by the same resolver that jobs use. Pure; one lookup for each client,
  * device and catalog.
  *
- * @param gaps devices and catalogs that could not be dialled at DR
+ * @param gaps devices and catalogs that have no address at DR
  * @param standIns how many clients have a DR address of their own
- * @param suspended how many have none
- * @param examples identifiers to try, by what they are of
+ * @param suspended how many clients have none
+ * @param examples sample identifiers, by resource type
  */
 public record ReplicationTable(
         AddressMap table,
@@ -45,13 +45,13 @@ public record ReplicationTable(
         long suspended,
         Map<String, String> examples) {
     /**
-     * One row.
+     * A row of the table.
      *
-     * @param users as in {@code device archive}
-     * @param clients how many are backed up by way of it; a catalog's are not counted
+     * @param users the resources that use the row, such as {@code device archive}
+     * @param clients how many clients are backed up through the row; not counted for catalogs
      */
     public record Row(int number, ReplicationResource is, List<String> users, int clients) {
-        /** Whether the store or catalog there answers; empty where the cluster watches none. */
+        /** Whether the store or catalog at the row's DR address is reachable; empty if the cluster monitors none there. */
         public Optional<Boolean> answers(StatusView status) {
             return Stream.concat(
                             status.stores().stream()
@@ -69,13 +69,13 @@ public record ReplicationTable(
         }
     }
 
-    /** An address without a row, and whose it is. */
+    /** An address without a row, and the resource that uses it. */
     public record Gap(String user, String address) {}
 
     /**
-     * An identifier as it would be dialled at DR.
+     * An identifier as resolved for DR.
      *
-     * @param parts of its text; every second one is a replaced address. None when it is refused
+     * @param parts the segments of the result, of which every second one is a replaced address; empty if resolution failed
      */
     public record Tried(String typed, List<String> parts, String says) {}
 
@@ -165,8 +165,8 @@ public record ReplicationTable(
                                                     new Identifier.Param.Positional("dedupe")),
                                             d.location()),
                                     own));
-                    // The storage alone, too: its row is in use also while that of the media is
-                    // missing.
+                    // Also the storage address alone: its row is in use even if the media address
+                    // has none.
                     uses.add(new Use("device " + d.name(), read(d.storage(), ""), own));
                 });
         all.apply("catalog")
@@ -187,7 +187,6 @@ public record ReplicationTable(
         return new Identifier(at, "READ", List.of(), location);
     }
 
-    /** The state in a sentence. */
     public String title() {
         if (gaps.isEmpty()) {
             return "Every storage and catalog has an address at DR";
@@ -198,7 +197,7 @@ public record ReplicationTable(
                 : "No DR address for " + addresses + " addresses in use";
     }
 
-    /** Rewrites what was typed; the first example where that is empty. */
+    /** Resolves the typed identifier for DR, or the first example if the input is blank. */
     public Tried attempt(String typed) {
         String text =
                 typed.isBlank() ? examples.values().stream().findFirst().orElse("") : typed.strip();

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /**
  * A calendar of the daily backups that a retention keeps over the last 53 weeks, by the leader's own expiry plan. Pure.
  *
- * @param days the oldest first, which is a Monday
+ * @param days oldest first, starting on a Monday
  */
 public record RetentionCalendar(List<Day> days) {
     private static final DateTimeFormatter DATE =
@@ -23,19 +23,13 @@ public record RetentionCalendar(List<Day> days) {
     private static final DateTimeFormatter MONTH =
             DateTimeFormatter.ofPattern("MMM", Locale.ENGLISH);
 
-    /**
-     * The backup of one day.
-     *
-     * @param stays by the new rule
-     * @param stayed by the present one
-     */
+    /** Whether one day's backup is kept under the new and the current retention. */
     public record Day(LocalDate date, boolean stays, boolean stayed) {
-        /** Its class in the stylesheet. */
         public String look() {
             return stays ? "f-accent" : stayed ? "f-bad" : "f-none";
         }
 
-        /** The name of its month, on the first Monday of that; else empty. */
+        /** Returns the month's name on its first Monday; otherwise an empty string. */
         public String month() {
             return date.getDayOfWeek() == DayOfWeek.MONDAY && date.getDayOfMonth() <= 7
                     ? MONTH.format(date)
@@ -77,7 +71,6 @@ public record RetentionCalendar(List<Day> days) {
         return TimeUnit.DAYS.toMicros(date.toEpochDay());
     }
 
-    /** The same in words. */
     public String sentence() {
         List<Day> kept = days.stream().filter(Day::stays).toList();
         return "Of a year of daily backups it keeps "

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 public record RetentionFields(
         boolean forever, String amount, String unit, Map<String, String> counts) {
-    /** A field that keeps a number of backups. */
+    /** A field for the number of backups to keep. */
     public record Count(String key, String label) {}
 
     /** In the order of {@link Retention}'s components. */
@@ -39,7 +39,6 @@ public record RetentionFields(
                     "weeks", Duration.ofDays(7),
                     "years", Duration.ofDays(365));
 
-    /** The fields that show a rule. */
     static RetentionFields of(Retention rule) {
         Duration time = rule.keepFor().orElse(Duration.ZERO);
         String unit =
@@ -59,7 +58,7 @@ public record RetentionFields(
                         "yearly", text(rule.yearly())));
     }
 
-    /** Those of a form that was sent; empty if it has none. */
+    /** Reads the fields of a submitted form; empty if the form has none. */
     static Optional<RetentionFields> sent(UnaryOperator<String> field) {
         if (!UNITS.containsKey(field.apply("keep-unit"))) {
             return Optional.empty();
@@ -84,7 +83,6 @@ public record RetentionFields(
         return number == 0 ? "" : Long.toString(number);
     }
 
-    /** The units to choose from. */
     public List<String> units() {
         return Stream.of(unit, "hours", "days", "weeks", "years")
                 .distinct()
@@ -92,12 +90,11 @@ public record RetentionFields(
                 .toList();
     }
 
-    /** What stands in a field. */
     public String value(Count count) {
         return counts.getOrDefault(count.key(), "");
     }
 
-    /** Why the fields make no rule; empty when they do. */
+    /** Returns why the fields are invalid; empty if they are valid. */
     public String problem() {
         if (forever) {
             return "";
@@ -127,7 +124,7 @@ public record RetentionFields(
         return Long.parseLong("0" + digits);
     }
 
-    /** The rule, of fields without a {@link #problem}. */
+    /** Returns the rule. The fields must have no {@link #validationError}. */
     Retention rule() {
         if (forever) {
             return Retention.FOREVER;

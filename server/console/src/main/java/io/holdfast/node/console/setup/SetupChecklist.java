@@ -22,11 +22,11 @@ import java.util.stream.Stream;
 /** The checklist from an empty cluster to its first DR rehearsal. Each step's status is derived from the cluster state. */
 public record SetupChecklist(List<Step> steps) {
     /**
-     * One step.
+     * A step of the checklist.
      *
-     * @param goal the page's title while this is the next
-     * @param command the words of the command that does it; empty when it cannot be done now
-     * @param link where its button leads
+     * @param pageTitle the page's title while this step is next
+     * @param command the name of the command that performs the step; empty if it cannot be done now
+     * @param link the target of the step's button
      */
     public record Step(
             String name,
@@ -38,11 +38,10 @@ public record SetupChecklist(List<Step> steps) {
             String link) {}
 
     /**
-     * What the steps are read from.
+     * The facts from which the steps are derived.
      *
-     * @param joined names of the clients that have an agent
-     * @param dr the nodes of that site
-     * @param verdict of the newest rehearsal; empty without one
+     * @param joinedClients the names of the clients that have an agent
+     * @param rehearsalVerdict the newest rehearsal's verdict; empty without one
      */
     record Facts(
             List<String> clients,
@@ -191,12 +190,10 @@ public record SetupChecklist(List<Step> steps) {
                 "/do/rehearse?back=/start");
     }
 
-    /** The first that is not done. */
     public Optional<Step> next() {
         return steps.stream().filter(step -> !step.done()).findFirst();
     }
 
-    /** The state in a sentence. */
     public String title() {
         return next().map(Step::goal).orElse("The first steps are done");
     }

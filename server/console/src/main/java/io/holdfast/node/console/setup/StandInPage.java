@@ -18,27 +18,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page that gives a client a stand-in at DR, and follows its agent until that has joined.
+ * The page that gives a client a stand-in at DR, and shows whether its agent has joined.
  *
- * @param agent of the stand-in; absent while the client has none
- * @param address what stands in the form
+ * @param agent the stand-in's agent; null while the client has no stand-in
+ * @param address the value of the address field
  * @param error why the form was refused
  */
 public record StandInPage(
         String client, @Nullable Agent agent, String address, @Nullable ApiException error) {
     private static final String COMMAND = "client enrol";
 
-    /** The address of this page for a client. */
     public static String path(String client) {
         return PageLinks.client(client) + "/stand-in";
     }
 
-    /** Whether the visitor may use this page. */
+    /** Whether the user may use this page. */
     public static boolean isOffered(ConsoleRequest visit) {
         return CommandRunner.may(visit, COMMAND);
     }
 
-    /** The state in a sentence. */
     public String title() {
         if (agent == null) {
             return "Which machine replaces " + client + " at DR?";
@@ -48,7 +46,7 @@ public record StandInPage(
                 : "The stand-in of " + client + " waits for its agent";
     }
 
-    /** What the form runs. */
+    /** Returns the {@code holdfast} command that the form runs. */
     public String command() {
         return PageLinks.command(
                 "client", "enrol", client, "--dr-address", address.isEmpty() ? "HOST" : address);
