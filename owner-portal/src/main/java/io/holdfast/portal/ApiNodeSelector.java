@@ -33,10 +33,10 @@ import org.slf4j.LoggerFactory;
 final class ApiNodeSelector {
     private static final Logger LOG = LoggerFactory.getLogger(ApiNodeSelector.class);
 
-    /** After so long the nodes are looked at again, beside the request. */
+    /** After this time, the nodes are ranked again in the background. */
     private static final Duration FRESH = Duration.ofSeconds(5);
 
-    /** After so long the request waits for that: the sites may have changed. */
+    /** After this time, a request waits for the new ranking, since the active site may have changed. */
     private static final Duration OLD = Duration.ofSeconds(60);
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -45,13 +45,13 @@ final class ApiNodeSelector {
 
     private final Semaphore calls = new Semaphore(24, true);
 
-    /** A password keeps a node busy: those who sign in must not take all calls. */
+    /** Limits calls without a session: password checks are slow, and must not use up all permits. */
     private final Semaphore strangers = new Semaphore(4, true);
 
-    /** Anybody can send a cookie, and a node has to say whether it is a session. */
+    /** Limits session checks: anyone can send a cookie, and only a node can validate it. */
     private final Semaphore unproven = new Semaphore(4, true);
 
-    /** What was logged last: the feed has the nodes looked at all day. */
+    /** Suppresses repeated warnings, since the job feed has the nodes probed all day. */
     private final AtomicReference<@Nullable String> complaint = new AtomicReference<>();
 
     private final LargeResponseLimiter turns = new LargeResponseLimiter(PATIENCE);
@@ -64,9 +64,9 @@ final class ApiNodeSelector {
     private CompletableFuture<?> looking = CompletableFuture.completedFuture("");
     private long lookedNanos;
 
-    /** The way to one node. */
+    /** Creates API clients for single nodes. */
     interface NodeClient {
-        /** @param session of the owner who asks; may be empty */
+        /** @param session the calling owner's session; may be empty */
         <T> T to(Endpoint node, Class<T> api, String session);
     }
 
@@ -78,7 +78,7 @@ final class ApiNodeSelector {
         this.lookedNanos = nanos.getAsLong() - OLD.toNanos();
     }
 
-    /** One that is asked by REST. */
+    /** Creates a selector that calls the nodes over REST. */
     static ApiNodeSelector of(List<Endpoint> nodes, Function<Endpoint, RestClient> client) {
         return new ApiNodeSelector(
                 nodes,
@@ -94,7 +94,7 @@ final class ApiNodeSelector {
                 System::nanoTime);
     }
 
-    /** What people call it; empty until a node has answered. */
+    /** Returns the cluster's name; empty until a node has answered. */
     String name() {
         return name;
     }
@@ -106,10 +106,10 @@ final class ApiNodeSelector {
     }
 
     /**
-     * The cluster, asked within a session. What is certainly not done at one node is tried at the next.
+     * Returns an API proxy for the cluster. A call that fails with UNAVAILABLE had no effect, and is retried at the next node.
      *
-     * @param session may be empty
-     * @param from the browser's address, for the audit log
+     * @param session the owner's session; may be empty
+     * @param origin the browser's address, for the audit log
      */
     <T> T as(Class<T> api, String session, Origin from) {
         return api.cast(
@@ -180,7 +180,7 @@ final class ApiNodeSelector {
         return ranked;
     }
 
-    /** What a node has said of itself; epoch -1 when nothing. */
+    /** The result of probing a node; the epoch is -1 if the node did not answer. */
     private record Seen(
             Endpoint node,
             long epoch,

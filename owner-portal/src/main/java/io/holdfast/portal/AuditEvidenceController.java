@@ -57,7 +57,10 @@ public class AuditEvidenceController {
                 ApiJson.pretty(stay.api().verdicts(id.toString())) + "\n");
     }
 
-    /** The ledger has all owners' numbers: it is asked for none but those that the cluster has just named to this person. */
+    /**
+     * The store holds all owners' statistics, so it is queried only for the systems that the cluster has just listed for this
+     * user.
+     */
     private BackupReport report(PortalRequest stay) {
         String chosen = stay.field("system");
         int days = Math.clamp(stay.number("days", 365), 1, BackupReport.PERIODS.getLast());

@@ -12,16 +12,16 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * A report on the jobs of some systems in a period. Pure, once it is made.
+ * A report on the jobs of some systems in a period. Pure after construction.
  *
- * @param systems all that could be chosen
- * @param chosen the id of one of them; empty for all
- * @param first day of UTC
- * @param days how many, today the last
- * @param lines the systems that it is about
- * @param byDay of these together; only days that have jobs
- * @param verdicts of one system all, else the newest of each
- * @param complete whether the portal has heard of all their jobs
+ * @param systems all systems that can be selected
+ * @param selectedId the selected system's id; empty for all
+ * @param firstDay in UTC
+ * @param days the length of the period, which ends today
+ * @param lines one for each system in the report
+ * @param byDay the totals of these systems, for the days that have jobs
+ * @param verdicts all verdicts of the selected system; otherwise the newest of each system
+ * @param complete whether the portal has received all jobs of these systems
  */
 public record BackupReport(
         List<OwnerApi.Owned> systems,
@@ -32,38 +32,33 @@ public record BackupReport(
         List<JobStats> byDay,
         List<OwnerApi.Verdict> verdicts,
         boolean complete) {
-    /** The periods that are offered, in days. */
     public static final List<Integer> PERIODS = List.of(30, 90, 365, 730, 1826, 3652);
 
-    /** Of so many days, and of so many systems, each day is drawn. */
+    /** Daily status charts are drawn only up to this many days and {@link #MAX_CHART_SYSTEMS} systems. */
     static final int DRAWN_DAYS = 366;
 
     static final int DRAWN_SYSTEMS = 24;
 
-    /** One system; {@code strip} is empty where its days are not drawn. */
+    /** The totals of one system; {@code strip} holds its daily status letters, and is empty if no chart is drawn. */
     public record Line(OwnerApi.Owned system, JobStats sum, String strip) {}
 
-    /** A period in words. */
     public static String period(int days) {
         return days < 365 ? days + " days" : days == 365 ? "year" : days / 365 + " years";
     }
 
-    /** Its last day. */
     public LocalDate last() {
         return first.plusDays(days - 1L);
     }
 
-    /** Of all its systems. */
     public JobStats total() {
         return byDay.stream().reduce(JobStats.NONE, JobStats::plus);
     }
 
-    /** Whether its parts are years, and not months. */
     public boolean isLong() {
         return days > DRAWN_DAYS;
     }
 
-    /** Each month or year that has jobs, as in {@code 2026-12}; oldest first. */
+    /** Returns the totals of each month ({@code 2026-12}) or year that has jobs, oldest first. */
     public Map<String, JobStats> parts() {
         return byDay.stream()
                 .collect(
@@ -76,12 +71,12 @@ public record BackupReport(
                                 Collectors.reducing(JobStats.NONE, JobStats::plus)));
     }
 
-    /** How long some jobs took on average; a dash for none. */
+    /** Formats the average duration of jobs; a dash if there are none. */
     public static String mean(long millis, long jobs) {
         return jobs == 0 ? "-" : PageFormat.span(Math.max(100, millis / jobs) / 1e3);
     }
 
-    /** One line for each day. */
+    /** Returns the report as CSV, one line for each day. */
     String csv() {
         Map<Long, JobStats> known = Maps.uniqueIndex(byDay, JobStats::about);
         return first.datesUntil(first.plusDays(days))

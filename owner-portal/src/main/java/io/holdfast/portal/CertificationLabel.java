@@ -11,7 +11,6 @@ import java.util.function.Function;
 /** The display text for a system's certification status. Pure. */
 public record CertificationLabel(
         OwnerApi.Owned system, Instant now, Function<Moment, String> date) {
-    /** Of its badge. */
     public String tone() {
         return switch (system.certification()) {
             case CERTIFIED -> "good";
@@ -20,7 +19,6 @@ public record CertificationLabel(
         };
     }
 
-    /** On its badge. */
     public String word() {
         if (system.certification() != OwnerApi.Certification.UNKNOWN) {
             return system.certification().words();
@@ -30,7 +28,7 @@ public record CertificationLabel(
                 : system.until() == null ? "unknown" : "certification expired";
     }
 
-    /** The answer to an auditor, in a sentence. */
+    /** Returns the certification status as a sentence for an auditor. */
     public String title() {
         OwnerApi.Verdict verdict = system.verdict();
         if (verdict == null) {
@@ -50,7 +48,7 @@ public record CertificationLabel(
                 };
     }
 
-    /** Days that have begun and are left of a good verdict. */
+    /** Returns the days until the certification expires, rounded up; 0 without one. */
     public long daysLeft() {
         Moment until = system.until();
         return until == null
@@ -62,7 +60,6 @@ public record CertificationLabel(
                                 86_400));
     }
 
-    /** For how long the verdict counts. */
     public String life() {
         Moment until = system.until();
         if (until == null) {
@@ -71,7 +68,7 @@ public record CertificationLabel(
         return (daysLeft() > 0 ? "valid until " : "expired on ") + date.apply(until);
     }
 
-    /** What a test has brought back, as in {@code 12 files, 1.9 TB in 14 min}. */
+    /** Describes what a test restored, such as {@code 12 files, 1.9 TB in 14 min}. */
     public static String amount(OwnerApi.RestoreTest test) {
         return PageFormat.count(test.files(), "file")
                 + ", "
@@ -80,7 +77,6 @@ public record CertificationLabel(
                 + PageFormat.span(Math.max(100, test.millis()) / 1e3);
     }
 
-    /** What a verdict says. */
     public static String said(OwnerApi.Verdict verdict) {
         return verdict.flaw() != null
                 ? "void"

@@ -17,15 +17,14 @@ import java.util.stream.Stream;
 /** Serves the message thread between an owner and the backup team, and the user's settings. */
 @PageController
 public class ConversationPageController {
-    /** The periods between reminders that are offered, in days. */
+    /** The reminder intervals to choose from, in days. */
     public static final List<Integer> REMINDERS = List.of(1, 7, 14, 30, 90, 0);
 
-    /** The times for which statistics can be kept, in years. */
+    /** The statistics retention periods to choose from, in years. */
     public static final List<Integer> YEARS = List.of(1, 2, 5, 10);
 
     /** A system with its messages and verdicts, oldest first. */
     public record Conversation(OwnerApi.Owned system, List<OwnerApi.Message> lines) {
-        /** The state in a sentence. */
         public String title() {
             if (lines.isEmpty()) {
                 return "Ask the backup team about " + system.name();
@@ -43,10 +42,10 @@ public class ConversationPageController {
     }
 
     /**
-     * The form of the settings.
+     * The model of the settings form.
      *
-     * @param settings as they are, or as they were typed
-     * @param error why these were not taken; or empty
+     * @param settings the stored settings, or the submitted ones if they were refused
+     * @param error why they were refused; otherwise empty
      */
     public record Form(OwnerApi.Settings settings, OwnerApi.Chosen kept, String error) {}
 

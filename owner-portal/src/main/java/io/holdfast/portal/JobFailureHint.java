@@ -10,14 +10,12 @@ import java.util.stream.Stream;
 /**
  * A job's failure, with advice for its owner. Pure.
  *
- * @param what as the cluster says it
- * @param advice in plain words
+ * @param message the error as the cluster reports it
  */
 public record JobFailureHint(String what, String advice) {
-    /** Of one job. */
     public static final int MOST = 20;
 
-    /** Letters of a message that decide its advice: an agent chooses how long it is. */
+    /** Only this prefix of a message is matched against the rules, since the agent controls the message's length. */
     private static final int MOST_READ = 1000;
 
     private record Rule(Pattern fits, String advice) {
@@ -26,7 +24,7 @@ public record JobFailureHint(String what, String advice) {
         }
     }
 
-    /** The first that fits counts. */
+    /** The first matching rule applies. */
     private static final List<Rule> RULES =
             List.of(
                     new Rule(
@@ -49,7 +47,7 @@ public record JobFailureHint(String what, String advice) {
 
     private static final String OTHERWISE = "Tell the backup team; they see this job, too.";
 
-    /** Of its message, then of the lines of its log that are no mere news. */
+    /** Returns hints for the job's result message, then for the warnings and errors in its log. */
     public static List<JobFailureHint> of(JobView job) {
         if (job.state() != JobView.State.FAILED
                 && job.state() != JobView.State.COMPLETE_WITH_WARNINGS) {
@@ -80,7 +78,7 @@ public record JobFailureHint(String what, String advice) {
                         .distinct()
                         .limit(MOST)
                         .toList();
-        // That there are warnings says nothing beside them.
+        // A generic "with warnings" message adds nothing to the warnings themselves.
         Stream<JobFailureHint> whole =
                 Stream.of(job.message())
                         .filter(message -> !message.isEmpty())

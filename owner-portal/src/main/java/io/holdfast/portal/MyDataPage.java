@@ -18,17 +18,16 @@ import java.util.stream.Stream;
 /**
  * The model of the portal's home page, with one card per system. Pure after construction.
  *
- * @param all those that need attention first, then by name
- * @param jobs those that the shown cards name
- * @param skip how many cards were on pages before
+ * @param cards those that need attention first, then by name
+ * @param jobs the jobs that this page's cards refer to
+ * @param offset how many cards are on earlier pages
  */
 public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
-    /** Of one page. */
     public static final int CARDS = 50;
 
-    /** One system. */
+    /** The card of one system. */
     public record Card(OwnerApi.Owned system, HistoryView.Client history) {
-        /** Its days in words, without those on which nothing was due. */
+        /** Summarizes the daily outcomes, without the days on which no backup was due. */
         public String days() {
             String days = history.strip();
             return days.matches("n*")
@@ -36,7 +35,7 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
                     : DailyStatusChart.label(days).replaceAll(", \\d+ none planned", "");
         }
 
-        /** Whether it cannot be restored as it should be. */
+        /** Whether the system is in use, and has a backup problem or no backup at all. */
         public boolean isTroubled() {
             return !system.retired() && (history.newest() == null || history.trouble() != null);
         }
@@ -64,12 +63,11 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
         return new MyDataPage(all, jobs, skip);
     }
 
-    /** The cards of this page. */
     public List<Card> shown() {
         return all.stream().skip(skip).limit(CARDS).toList();
     }
 
-    /** The systems that wait for somebody to say whether they are theirs; as many as one answer takes. */
+    /** Returns the systems whose handover awaits the owner's answer, as many as one request can acknowledge. */
     public List<OwnerApi.Owned> handedOver() {
         return all.stream()
                 .map(Card::system)
@@ -83,7 +81,6 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
         return all.stream().filter(card -> !card.system().retired()).toList();
     }
 
-    /** The state in a sentence. */
     public String title() {
         long troubled = all.stream().filter(Card::isTroubled).count();
         if (all.isEmpty()) {
@@ -109,7 +106,6 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
                 : "Your data is backed up, not all of it at two sites";
     }
 
-    /** What stands below it. */
     public String lead() {
         if (all.isEmpty()) {
             return "The backup team assigns systems to owners. Tell them which are yours.";

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 /** Serves the pages for restores and restore tests. Each starts as a dry run, and exactly what was reviewed is then executed. */
 @PageController
 public class OwnerRestoreController {
-    /** Entries of a folder on one page. */
     public static final int ROWS = 100;
 
     private static final int POINTS = 200;
@@ -45,14 +44,14 @@ public class OwnerRestoreController {
             DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT);
 
     /**
-     * What can be chosen.
+     * The model of the page on which an owner selects what to restore.
      *
-     * @param points the system's backups, newest first
-     * @param point the one that is chosen
-     * @param path the open folder, below that backup's root; empty for the root
-     * @param entries of that folder, from {@code skip} on; one more than is shown, where there are more
-     * @param unlisted why they are not known; or empty
-     * @param others the systems that may get a copy
+     * @param otherTargets the other systems that may receive a copy
+     * @param backups the system's backups, newest first
+     * @param backup the selected backup
+     * @param path the open folder, relative to the backup's root; empty for the root
+     * @param entries that folder's entries from {@code offset} on; one more than is shown, if there are more
+     * @param listingError why the entries are unknown; otherwise empty
      */
     public record Choice(
             OwnerApi.Owned system,
@@ -65,7 +64,6 @@ public class OwnerRestoreController {
             String unlisted,
             int skip,
             boolean downloadable) {
-        /** The page of the versions of a file in it. */
         public String versions(EntryView file) {
             return PageLinks.to(
                     "/systems/" + system.id() + "/versions",
@@ -73,13 +71,12 @@ public class OwnerRestoreController {
                     RestoreSelection.join(point.root(), file.path()));
         }
 
-        /** The page of a folder in the same backup. */
+        /** Returns the link to a folder in the same backup. */
         public String link(String folder) {
             return PageLinks.to(
                     "/systems/" + system.id() + "/restore", "point", point.piece(), "path", folder);
         }
 
-        /** The folder that the open one is in. */
         public String above() {
             return path.substring(0, Math.max(0, path.lastIndexOf('/')));
         }
@@ -89,22 +86,22 @@ public class OwnerRestoreController {
      * The versions of one file.
      *
      * @param file absolute
-     * @param found at most one hit, and where the agent could not look
+     * @param found at most one hit, and the backups that the agent could not search
      */
     public record Versions(
             OwnerApi.Owned system, List<OwnerApi.Owned> others, String file, FoundView found) {
-        /** Newest first. */
+        /** Returns the versions, newest first. */
         public List<FoundView.Version> all() {
             return found.hits().stream().flatMap(hit -> hit.versions().stream()).toList();
         }
     }
 
     /**
-     * A dry run, or a restore.
+     * A dry run or a restore.
      *
-     * @param system whose backup it reads
-     * @param test what it has shown, when it is a test that has ended
-     * @param verdict on that, when there is one
+     * @param system the system whose backup is read
+     * @param test the result, if this is a finished restore test
+     * @param verdict the owner's verdict on that test, if any
      */
     public record Restore(
             OwnerApi.Owned system,
@@ -117,7 +114,7 @@ public class OwnerRestoreController {
             return kind(system, step.plan()).equals(OwnerApi.TEST);
         }
 
-        /** Where it goes, for a sentence. */
+        /** Describes the destination, for use in a sentence. */
         public String place() {
             return !isCopy()
                     ? "where it was"
@@ -128,7 +125,7 @@ public class OwnerRestoreController {
                                     : " on " + step.job().clientName());
         }
 
-        /** What the program of a test has said. */
+        /** Returns the output of a restore test's check program. */
         public List<String> said() {
             return step.job().log().stream()
                     .filter(line -> test != null && line.path().equals(test.program()))
@@ -142,12 +139,12 @@ public class OwnerRestoreController {
             return step.job().log().stream().filter(line -> Source.isNamed(line.path())).toList();
         }
 
-        /** Whether it goes to a new folder. */
+        /** Whether the restore goes to a new folder. */
         public boolean isCopy() {
             return !kind(system, step.plan()).isEmpty();
         }
 
-        /** Whether a dry run has passed. A copy must not fill a disk. */
+        /** Whether the dry run has passed and, for a copy, has not found the disk too small. */
         public boolean mayStart() {
             return step.isDryRun()
                     && step.job().state().succeeded()
@@ -158,7 +155,7 @@ public class OwnerRestoreController {
         }
     }
 
-    /** How the name of its new folder begins; empty when it goes to none. */
+    /** Returns the name prefix of the plan's new folder, which tells a test from a copy; empty for a restore in place. */
     private static String kind(OwnerApi.Owned system, RestorePlan plan) {
         return Stream.of(OwnerApi.TEST, OwnerApi.COPY)
                 .filter(kind -> plan.target().startsWith(system.testFolder() + "/" + kind))
@@ -176,7 +173,7 @@ public class OwnerRestoreController {
         return system.testFolder() + "/" + kind + STAMP.format(stay.today());
     }
 
-    /** Those of the same owner, where a permit has both. */
+    /** Returns the same owner's other systems that are permitted to receive a copy of this system's backup. */
     private static List<OwnerApi.Owned> others(PortalRequest stay, OwnerApi.Owned system) {
         return stay.systems().stream()
                 .filter(other ->
@@ -236,7 +233,7 @@ public class OwnerRestoreController {
                 false);
     }
 
-    /** The system that the field {@code to} names; else the one whose backup it is. */
+    /** Returns the system in the field {@code to}, or by default the backup's own system. */
     private static OwnerApi.Owned target(PortalRequest stay, Choice choice) {
         return stay.field("to").isEmpty() ? choice.system() : stay.system(stay.field("to"));
     }
@@ -273,7 +270,7 @@ public class OwnerRestoreController {
             if (e.kind() != ApiException.Kind.UNAVAILABLE) {
                 throw e;
             }
-            // Its stand-in may still lend all of it to another system.
+            // The whole backup may still be restorable to another system, through the stand-in.
             unlisted =
                     "Only the agent of "
                             + c.system().name()
@@ -361,7 +358,7 @@ public class OwnerRestoreController {
         };
     }
 
-    /** What is chosen, below the backup's root; none for all of it. */
+    /** Returns the selected paths, relative to the backup's root; empty for the whole backup. */
     private static List<String> names(PortalRequest stay, Choice choice) {
         String file = stay.field("file");
         if (file.isEmpty()) {
@@ -455,7 +452,7 @@ public class OwnerRestoreController {
                     "Go back, and look at it.");
         }
         RestorePlan plan = tried.step().plan();
-        // A form that is sent again must not fail at the folder of the first time.
+        // A copy gets a new folder, so that a resubmitted form does not fail on the existing one.
         return start(
                 stay,
                 tried.isCopy()

@@ -18,7 +18,7 @@ import java.util.Optional;
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 final class PortalAuthFilter extends AuthFilter<PortalRequest> {
 
-    /** Of a form with a page of long names of files. */
+    /** Enough for a form with a full page of long file names. */
     private static final int MOST_BYTES = 128 << 10;
 
     private final ApiNodeSelector cluster;
@@ -64,11 +64,11 @@ final class PortalAuthFilter extends AuthFilter<PortalRequest> {
         }
     }
 
-    /** Bounds the connections, as at the console. */
+    /** Installs the same connection limits as the console has. */
     @Singleton
     static final class Bounds extends LimitsInstaller {}
 
-    /** Shows browsers the certificate, as at the console. */
+    /** Configures TLS with the portal's HTTPS certificate. */
     @Singleton
     @Replaces(CertificateProvidedSslBuilder.class)
     static final class Tls extends HttpsCertificate.SslBuilder {

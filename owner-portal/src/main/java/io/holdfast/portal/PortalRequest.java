@@ -61,7 +61,11 @@ public final class PortalRequest extends WebExchange {
         this.now = now;
     }
 
-    /** Asks the cluster whose cookie has come. @throws ApiException when it does not say */
+    /**
+     * Asks the cluster for the user of the session cookie.
+     *
+     * @throws ApiException if the cluster cannot answer
+     */
     void identify() {
         String cookie = SignInForms.cookie(request(), SESSION);
         if (SEALED.matcher(cookie).matches()) {
@@ -80,24 +84,27 @@ public final class PortalRequest extends WebExchange {
         return Origin.of(request().getRemoteAddress());
     }
 
-    /** The cluster, asked as the person. */
+    /** Returns the cluster's API, acting as the user. */
     NodeApi api() {
         return cluster.as(NodeApi.class, session, origin());
     }
 
-    /** Where people sign in and out. */
     PortalApi desk() {
         return cluster.as(PortalApi.class, session, origin());
     }
 
-    /** The person's systems, as they were when this request first asked. */
+    /** Returns the user's systems, fetched once per request. */
     List<OwnerApi.Owned> systems() {
         List<OwnerApi.Owned> known = systems == null ? api().systems() : systems;
         systems = known;
         return known;
     }
 
-    /** One of them, by its id. @throws ApiException NOT_FOUND for any other */
+    /**
+     * Returns one of the user's systems by id.
+     *
+     * @throws ApiException NOT_FOUND if the user has no such system
+     */
     OwnerApi.Owned system(Object id) {
         return systems().stream()
                 .filter(system -> system.id().toString().equals(id.toString()))
@@ -109,7 +116,6 @@ public final class PortalRequest extends WebExchange {
                                 "If it should be yours, tell the backup team"));
     }
 
-    /** The signed-in user. */
     public PortalApi.Self self() {
         return self.orElseThrow();
     }
@@ -123,34 +129,32 @@ public final class PortalRequest extends WebExchange {
         return self.map(PortalApi.Self::dates).orElse(Dates.ENGLISH);
     }
 
-    /** Day and time, as the person wants them. */
+    /** Formats a date and time in the user's preferred style. */
     public String date(Moment at) {
         return dates().time(at, ZoneId.systemDefault());
     }
 
-    /** The same of a day. */
+    /** Formats a date in the user's preferred style. */
     public String day(LocalDate day) {
         return dates().day(day);
     }
 
-    /** Within a day {@code 6 min ago} or {@code in 2 h}, else its date. */
+    /** Formats a time within a day of now as {@code 6 min ago} or {@code in 2 h}, and any other as a date. */
     public String when(Moment at) {
         return Duration.between(PageFormat.instant(at), now).abs().toDays() < 1
                 ? PageFormat.when(at, now)
                 : date(at);
     }
 
-    /** What a system can be restored to. */
     public Recoverability sentence(HistoryView.Client history) {
         return Recoverability.of(history, today(), dates());
     }
 
-    /** How it is certified. */
     public CertificationLabel standing(OwnerApi.Owned system) {
         return new CertificationLabel(system, now, this::date);
     }
 
-    /** What the portal is called on its pages. */
+    /** Returns the portal's display name. */
     public String brand() {
         return cluster.name().isEmpty() ? "Backups" : "Backups at " + cluster.name();
     }
@@ -160,12 +164,12 @@ public final class PortalRequest extends WebExchange {
         return banner;
     }
 
-    /** The present, in the portal's time zone. */
+    /** Returns the current time in the portal's time zone. */
     public ZonedDateTime today() {
         return now.atZone(ZoneId.systemDefault());
     }
 
-    /** A field that is a whole number; {@code otherwise} for anything else. */
+    /** Returns a field's value as a whole number, or {@code fallback} if it is not one. */
     int number(String name, int otherwise) {
         return field(name).matches("\\d{1,6}") ? Integer.parseInt(field(name)) : otherwise;
     }
@@ -201,7 +205,7 @@ public final class PortalRequest extends WebExchange {
                         new WriterOutput(out)));
     }
 
-    /** Sends the browser on after a write, and says where that is kept. */
+    /** Redirects after a write, with a message that says whether it is saved at both sites. */
     HttpResponse<?> saved(String path, String what, Saved<?> saved) {
         return done(
                 path,
@@ -211,7 +215,6 @@ public final class PortalRequest extends WebExchange {
                                 : ", for now at one site only"));
     }
 
-    /** A file to be kept. */
     static HttpResponse<?> download(String name, String type, String text) {
         return HttpResponse.ok(text.getBytes(StandardCharsets.UTF_8))
                 .contentType(type + "; charset=utf-8")
@@ -220,7 +223,7 @@ public final class PortalRequest extends WebExchange {
                         "attachment; filename=" + name.replaceAll("[^\\w.-]", "_"));
     }
 
-    /** An owner has no command line: where the cluster names a command, the backup team is named. */
+    /** Owners have no command line, so advice that names a command is replaced by a referral to the backup team. */
     @Override
     public MutableHttpResponse<?> problem(HttpStatus code, String title, String what, String next) {
         String advice =

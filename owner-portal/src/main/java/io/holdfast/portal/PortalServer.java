@@ -44,7 +44,7 @@ public final class PortalServer implements PortalRunner {
         }
         Instant ends = tls.chain().getFirst().getNotAfter().toInstant();
         (ends.isBefore(InstantSource.system().instant().plus(WARNED)) ? LOG.atWarn() : LOG.atInfo())
-                .log("The certificate of portal {} ends at {}", tls.identity().id(), ends);
+                .log("The certificate of portal {} expires at {}", tls.identity().id(), ends);
         HttpClient pool = TlsIdentity.pool(tls);
         ApiNodeSelector cluster =
                 ApiNodeSelector.of(

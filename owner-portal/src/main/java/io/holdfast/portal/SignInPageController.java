@@ -19,17 +19,17 @@ import java.util.function.Supplier;
 /** Serves the sign-in, sign-out and account pages. A node validates all input. */
 @PageController
 public class SignInPageController {
-    /** As long as browsers keep any cookie. */
+    /** The longest cookie lifetime that browsers allow. */
     private static final Duration KNOWN = Duration.ofDays(400);
 
     private static final String TRIP = "__Host-owners-trip";
     private static final Duration AWAY = Duration.ofMinutes(15);
 
     /**
-     * What a form shows.
+     * The model of a sign-in form.
      *
-     * @param subject of a code the ticket, of a link the user; or empty
-     * @param error what went wrong; or empty
+     * @param subject the ticket (code form) or the user (invitation link); otherwise empty
+     * @param error the error message; may be empty
      */
     public record Form(String subject, String error) {}
 
@@ -47,7 +47,7 @@ public class SignInPageController {
         }
     }
 
-    /** {@code again} shows the form with why somebody is not let in. */
+    /** Runs a form's action. If it is denied, {@code renderError} shows the form with the reason. */
     private static HttpResponse<?> attempt(
             Supplier<HttpResponse<?>> attempt, Function<String, MutableHttpResponse<?>> again) {
         try {

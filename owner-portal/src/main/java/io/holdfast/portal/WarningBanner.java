@@ -12,7 +12,7 @@ import java.util.function.Function;
  * @param lead its first words, in bold
  */
 public record WarningBanner(String lead, String text) {
-    /** Empty on a usual day. */
+    /** Returns the banner for the sites' state; empty in normal operation. */
     static Optional<WarningBanner> of(SiteStatusSummary sites, Function<Moment, String> date) {
         if (sites.phase() == SiteStatusSummary.Phase.MOVING) {
             return Optional.of(

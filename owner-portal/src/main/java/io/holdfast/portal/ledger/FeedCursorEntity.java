@@ -4,9 +4,9 @@ import io.micronaut.data.annotation.Id;
 import io.micronaut.data.annotation.MappedEntity;
 
 /**
- * The one row of table {@code feed}.
+ * The single row of table {@code feed}.
  *
- * @param place the cursor after all that is taken; empty at first
+ * @param place the feed cursor after the last stored page; initially empty
  * @param roster the digest of the systems in table {@code followed}
  */
 @MappedEntity("feed")

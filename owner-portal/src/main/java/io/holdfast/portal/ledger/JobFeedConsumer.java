@@ -11,15 +11,15 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a {@link JobStatsStore} in sync with the cluster's feed. Rounds are for one thread; the rest is thread-safe. */
+/** Keeps a {@link JobStatsStore} in sync with the cluster's feed. Only one thread may poll; the rest is thread-safe. */
 public final class JobFeedConsumer {
     private static final Logger LOG = LoggerFactory.getLogger(JobFeedConsumer.class);
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
-    /** Numbers that are older are not called complete. */
+    /** Statistics that were last in sync longer ago are reported as incomplete. */
     private static final Duration FRESH = Duration.ofMinutes(2);
 
-    /** So many systems catch up before new jobs are looked for again. */
+    /** How many systems are backfilled before the feed is polled for new jobs again. */
     private static final int BETWEEN = 100;
 
     private final JobStatsStore stats;
@@ -28,14 +28,13 @@ public final class JobFeedConsumer {
     private volatile Instant level = Instant.EPOCH;
     private long prunedDay;
 
-    /** One that has not begun. */
     public JobFeedConsumer(JobStatsStore stats, FeedApi feed, InstantSource clock) {
         this.stats = stats;
         this.feed = feed;
         this.clock = clock;
     }
 
-    /** Follows until its thread is interrupted. What fails is tried again, and said once. */
+    /** Polls the feed until the thread is interrupted. A failure is retried, and logged only once. */
     public void run() {
         String said = "";
         while (!Thread.currentThread().isInterrupted()) {
@@ -46,7 +45,7 @@ public final class JobFeedConsumer {
             } catch (RuntimeException e) {
                 String why = String.valueOf(e.getMessage());
                 if (!why.equals(said)) {
-                    LOG.warn("The statistics are brought up to date later: {}", why);
+                    LOG.warn("Could not update the job statistics; will retry: {}", why);
                 }
                 said = why;
             }
@@ -56,13 +55,13 @@ public final class JobFeedConsumer {
         }
     }
 
-    /** One step; answers whether the next one should follow at once. */
+    /** Processes one page of the feed, and returns whether more work is pending. */
     boolean round() {
         Instant now = clock.instant();
         FeedCursorEntity place = stats.place();
         FeedApi.Page page = feed.runs(new FeedApi.Ask(place.place(), null));
-        // A page that keeps to other systems than the ledger knows has passed over jobs that nobody
-        // would fetch.
+        // A page filtered by another roster than the stored one has skipped jobs that would never
+        // be fetched.
         if (!page.roster().equals(place.roster())) {
             level = Instant.EPOCH;
             stats.follow(feed.roster());
@@ -96,7 +95,7 @@ public final class JobFeedConsumer {
         }
     }
 
-    /** Whether the ledger has all jobs of these systems, but for those of the last moments. */
+    /** Whether the store has all jobs of these systems, except for the most recent ones. */
     public boolean isComplete(List<Long> systems) {
         return level.plus(FRESH).isAfter(clock.instant()) && stats.isLevel(systems);
     }

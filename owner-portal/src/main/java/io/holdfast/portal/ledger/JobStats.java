@@ -4,23 +4,22 @@ import io.holdfast.node.api.Outcomes;
 import io.micronaut.core.annotation.Introspected;
 
 /**
- * The totals of some jobs.
+ * The totals of a set of jobs.
  *
- * @param about the system or the day that they have in common
- * @param good backups
- * @param atBoth of these, proven at both sites
- * @param warned of these, with warnings
- * @param failed backups
- * @param missed backups
- * @param cancelled backups
- * @param storedBytes that all backups have added to the store
- * @param largestBytes that the largest good one stands for
- * @param timed good backups of which it is known how long they took
- * @param backupMillis that these took together
- * @param restores that have worked, tests among them
- * @param restoresFailed the others
- * @param restoredBytes written by those that have worked
- * @param restoreMillis that these took together
+ * @param about the grouping key: a system's id or an epoch day
+ * @param good successful backups
+ * @param atBoth good backups that are verified at both sites
+ * @param warned good backups with warnings
+ * @param failed failed backups
+ * @param missed missed backups
+ * @param cancelled cancelled backups
+ * @param storedBytes bytes that all backups added to the store
+ * @param largestBytes the size of the largest good backup
+ * @param timed good backups whose duration is known
+ * @param backupMillis the total duration of the timed backups
+ * @param restores successful restores, including tests
+ * @param restoredBytes bytes written by successful restores
+ * @param restoreMillis the total duration of successful restores
  */
 @Introspected
 public record JobStats(
@@ -39,10 +38,8 @@ public record JobStats(
         long restoresFailed,
         long restoredBytes,
         long restoreMillis) {
-    /** No job at all. */
     public static final JobStats NONE = new JobStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    /** Both together. */
     public JobStats plus(JobStats more) {
         return new JobStats(
                 about,
@@ -62,7 +59,7 @@ public record JobStats(
                 restoreMillis + more.restoreMillis);
     }
 
-    /** What the success rate is made of. A backup that somebody has cancelled says nothing of that. */
+    /** Returns the outcomes that count for the success rate, which excludes cancelled backups. */
     public Outcomes rated() {
         return new Outcomes(good, atBoth, warned, failed, missed, 0, storedBytes);
     }

@@ -7,16 +7,16 @@ import io.micronaut.data.model.query.builder.sql.Dialect;
 import io.micronaut.data.repository.GenericRepository;
 import java.util.List;
 
-/** The queries on all statistics tables, in SQL that both databases understand. Callers bring the transaction. */
+/** The queries on all statistics tables, in SQL that both databases understand. Callers provide the transaction. */
 @JdbcRepository(dialect = Dialect.MYSQL)
 interface JobStatsRepository extends GenericRepository<FeedCursorEntity, Integer> {
-    /** A system that has no owner now. */
+    /** The {@code standing} of a system that no longer has an owner. */
     int LEFT = 0;
 
-    /** One whose past is yet to be fetched. */
+    /** The {@code standing} of a system whose past jobs have yet to be fetched. */
     int BEHIND = 1;
 
-    /** One of which all is here up to the cursor. */
+    /** The {@code standing} of a system whose jobs are all stored, up to the cursor. */
     int LEVEL = 2;
 
     String SUMS =

@@ -28,7 +28,7 @@ import org.flywaydb.core.Flyway;
  * id, so each counts once despite redelivery or crashes. Single writer, concurrent readers; all calls block.
  */
 public final class JobStatsStore implements AutoCloseable {
-    /** So many systems catch up one by one in any case. */
+    /** Up to this many systems are always backfilled individually, rather than by rereading the whole feed. */
     static final int ONE_BY_ONE = 100;
 
     private static final int CONNECTIONS = 4;
@@ -44,7 +44,11 @@ public final class JobStatsStore implements AutoCloseable {
         this.transactions = context.getBean(SynchronousTransactionManager.class);
     }
 
-    /** Opens the one that a configuration names, and makes its tables. @throws IOException saying which, and why not */
+    /**
+     * Opens the configured database, and creates or migrates its tables.
+     *
+     * @throws IOException naming the database and the cause
+     */
     public static JobStatsStore open(PortalConfig config) throws IOException {
         if (config.mariaDb().isEmpty()) {
             Files.createDirectories(
@@ -129,7 +133,10 @@ public final class JobStatsStore implements AutoCloseable {
         }
     }
 
-    /** Also what only reads: SQLite's driver cannot make a connection read-only, and takes no lock before the first change. */
+    /**
+     * Uses a write transaction for reads too: SQLite's driver cannot make a connection read-only, and takes no lock before the
+     * first change.
+     */
     private <T> T read(Supplier<T> question) {
         return transactions.executeWrite(_ -> question.get());
     }
@@ -146,8 +153,11 @@ public final class JobStatsStore implements AutoCloseable {
         return read(() -> tables.getById(FeedCursorEntity.ID));
     }
 
-    /** From now on pages keep to these systems. Of a new one, and one that is to be kept longer, the cursor has passed jobs over.
-     * Where that is so of very many, and of most, the cursor begins anew: that is quicker than to ask for each. */
+    /**
+     * Stores the list of systems that the feed covers. A new system, or one with a longer retention, needs a backfill, since
+     * the cursor has skipped its jobs. If very many systems and most of the list need one, the cursor is reset instead, which
+     * is faster.
+     */
     void follow(FeedApi.Roster roster) {
         boolean hasBegun = !place().place().isEmpty();
         Map<Long, JobStatsRepository.Followed> known = new HashMap<>();
@@ -178,7 +188,7 @@ public final class JobStatsStore implements AutoCloseable {
         });
     }
 
-    /** Takes a page of all systems, and goes on behind it. */
+    /** Stores a page of the feed, and advances the cursor. */
     void take(FeedApi.Page page) {
         write(() -> {
             tables.place(page.cursor());
@@ -186,12 +196,11 @@ public final class JobStatsStore implements AutoCloseable {
         });
     }
 
-    /** The systems whose past is yet to be fetched. */
     List<Long> behind() {
         return read(tables::behind);
     }
 
-    /** Takes a page of one such system; with the last one it is up to date. */
+    /** Stores a page of one system's past jobs. The last page marks the system as in sync. */
     void catchUp(long system, FeedApi.Page page) {
         write(() -> {
             tables.stand(
@@ -206,8 +215,7 @@ public final class JobStatsStore implements AutoCloseable {
         Set<Day> changed = new HashSet<>();
         for (FeedApi.Run run : runs) {
             @SuppressWarnings(
-                    "EnumOrdinal") // its order is part of the feed, and JobStatsStoreContractTest
-            // holds it
+                    "EnumOrdinal") // the order is part of the feed format; JobStatsStoreContractTest pins it
             int outcome = run.outcome().ordinal();
             if (tables.known(run.system(), run.day(), run.job(), outcome) == 0) {
                 tables.dropRun(run.system(), run.day(), run.job());
@@ -228,7 +236,7 @@ public final class JobStatsStore implements AutoCloseable {
         }
     }
 
-    /** Deletes what is older than its owner wants, or last wanted. */
+    /** Deletes statistics that are older than the retention that each system's owner last chose. */
     void prune(long today) {
         read(tables::followed).stream()
                 .gather(Gatherers.windowFixed(SYSTEMS_AT_ONCE))
@@ -241,12 +249,12 @@ public final class JobStatsStore implements AutoCloseable {
                         }));
     }
 
-    /** Whether all of these systems is here, as far as the feed was read. */
+    /** Whether all jobs of these systems are stored, up to the cursor. */
     boolean isLevel(List<Long> systems) {
         return systems.isEmpty() || read(() -> tables.level(systems)) == systems.size();
     }
 
-    /** The jobs of each of these systems, from a day of UTC on; one without any is left out. */
+    /** Returns each system's totals since {@code firstDay} (UTC). Systems without jobs are left out. */
     public Map<Long, JobStats> bySystem(List<Long> systems, long firstDay) {
         return systems.isEmpty()
                 ? Map.of()
@@ -254,12 +262,12 @@ public final class JobStatsStore implements AutoCloseable {
                         .collect(Collectors.toMap(JobStats::about, sum -> sum));
     }
 
-    /** Those of each day that has any, oldest first. */
+    /** Returns the totals of each day that has jobs, oldest first. */
     public List<JobStats> byDay(List<Long> systems, long firstDay) {
         return systems.isEmpty() ? List.of() : read(() -> tables.byDay(systems, firstDay));
     }
 
-    /** The {@link io.holdfast.node.api.Outcomes#letter} of so many days of a system. */
+    /** Returns one {@link io.holdfast.node.api.Outcomes#letter} for each day of a system. */
     public String strip(long system, long firstDay, int days) {
         char[] strip = "n".repeat(days).toCharArray();
         read(() -> tables.bars(system, firstDay, firstDay + days - 1))
