@@ -26,7 +26,7 @@ class AccountsController {
         this.api = api;
     }
 
-    /** Lists users and tokens, or only the one of a name. */
+    /** Lists users and tokens, or only the one with the given name. */
     @Get("/accounts")
     @AllowNodes("answers an operator with what the leader knows")
     PeopleApi.Accounts accounts(HttpRequest<?> request, @QueryValue @Nullable String name) {

@@ -14,6 +14,6 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 @interface AllowNodes {
-    /** What a node needs it for. */
+    /** Why a node needs to call the endpoint. */
     String value();
 }

@@ -39,7 +39,7 @@ class AuditController {
                 () -> api.audit(new AuditApi.AuditFilter(who, text, result, since, before, limit)));
     }
 
-    /** The lines of one part of the log, as they are hashed. Part 0 has entries 1 to 500. */
+    /** Returns the lines of one part of the audit log, exactly as they are hashed. Part 0 has entries 1 to 500. */
     @AllowNodes("fetches what its own copy lacks")
     @Get("/parts/{part}")
     List<String> auditPart(HttpRequest<?> request, long part) {

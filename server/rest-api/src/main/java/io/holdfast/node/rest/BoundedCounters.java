@@ -14,7 +14,7 @@ final class BoundedCounters<K> {
         this.holders = holders;
     }
 
-    /** @return false when there is no more for that one */
+    /** Increments a key's counter; returns false if that would exceed either limit. */
     boolean take(K who) {
         int has = held.getOrDefault(who, 0);
         if (has == each || (has == 0 && held.size() == holders)) {

@@ -43,7 +43,7 @@ class BrowseController {
         return ControllerSupport.as(request, () -> api.changes(comparison));
     }
 
-    /** Says whether downloads are on for a backup's client. */
+    /** Returns whether downloads are enabled for a backup's client. */
     @AllowOwners
     @Get("/pieces/{id}/downloadable")
     BrowseApi.Downloadable downloadable(HttpRequest<?> request, String id) {

@@ -40,7 +40,7 @@ class CertificatesController {
         return List.of(ControllerSupport.as(request, () -> api.certifyAgent(body)));
     }
 
-    /** Gives nodes renewed certificates for the keys that they have. */
+    /** Installs renewed certificates for the nodes' existing keys. */
     @Post("/certificates/renewals")
     List<String> renewCertificates(HttpRequest<?> request, @Body CertificateApi.Renewals body) {
         return ControllerSupport.as(request, () -> api.renewCertificates(body));

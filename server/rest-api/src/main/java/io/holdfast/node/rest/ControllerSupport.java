@@ -17,20 +17,19 @@ final class ControllerSupport {
     /** Calls with the request's peer as the current caller. */
     static <T> T as(HttpRequest<?> request, Supplier<T> call) {
         Caller caller = RestAuthFilter.caller(request);
-        // What a portal reads, it reads for an open page.
+        // A portal's reads always serve an open page.
         boolean glances = caller.rights().isOwner() && caller.signed() == null;
         return ScopedValue.where(Caller.CURRENT, caller)
                 .call(() -> origin(request).during(glances ? () -> Glance.at(call) : call));
     }
 
-    /** From where a request came. */
     static Origin origin(HttpRequest<?> request) {
         return Origin.of(request.getRemoteAddress(), request.getHeaders().get(Origin.HEADER));
     }
 
     /**
-     * Refuses what a node sent on, though an operator signed it: it is meant for the node that the operator
-     * chose, and that alone.
+     * Refuses a forwarded request, even if an operator signed it: the action is meant only for the node that the operator
+     * chose.
      */
     static void requireDirect(HttpRequest<?> request, String what) {
         Caller caller = RestAuthFilter.caller(request);
@@ -41,13 +40,13 @@ final class ControllerSupport {
         }
     }
 
-    /** The id of a wish: the one in the body, or else the one that was signed. */
+    /** Returns the operation id from the body, or else from the request's signature. */
     static @Nullable UUID operation(HttpRequest<?> request, @Nullable UUID inBody) {
         Caller.Signed signed = RestAuthFilter.caller(request).signed();
         return inBody != null || signed == null ? inBody : signed.operation();
     }
 
-    /** A field of a body, which a client may have left out. */
+    /** Returns a body field's value, or throws a usage error if the client left it out. */
     static <T> T required(String field, @Nullable T value) {
         return Optional.ofNullable(value)
                 .orElseThrow(() ->
@@ -57,7 +56,7 @@ final class ControllerSupport {
                                 "The API is described at /api/v1/openapi.yml."));
     }
 
-    /** The identity in a path. */
+    /** Parses an id from the URL, or throws a usage error that names its {@code kind}. */
     static UUID uuid(String what, String text) {
         try {
             return UUID.fromString(text);

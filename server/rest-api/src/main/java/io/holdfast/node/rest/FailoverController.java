@@ -61,7 +61,7 @@ class FailoverController {
         return ControllerSupport.as(request, api::lossLedger);
     }
 
-    /** Switches automatic failover. The operator is taken from the certificate. */
+    /** Enables or disables automatic failover. The operator is taken from the certificate. */
     @Post("/failover/automatic")
     Saved<StatusView> autoFailover(HttpRequest<?> request, @Body Requests.AutoFailover body) {
         Requests.AutoFailover complete =

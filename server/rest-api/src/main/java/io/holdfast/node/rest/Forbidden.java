@@ -10,8 +10,8 @@ final class Forbidden extends RuntimeException {
     private final String next;
 
     /**
-     * @param why goes on after "Refused"
-     * @param next what to do about it
+     * @param reason the text that follows "Refused" in the message
+     * @param next advice on what to do
      */
     Forbidden(String why, String next) {
         super("Refused" + why);

@@ -7,7 +7,10 @@ import java.util.UUID;
 
 /** Handles the calls of the {@link JoinServer}. Calls may block, and throw {@code ApiException}. Thread-safe. */
 public interface JoinHandler {
-    /** The script of an agent's invitation that is good now; whoever knows the id may fetch it, and the program. */
+    /**
+     * Returns the install script of a valid agent invitation. Anyone who knows the id may fetch the script and the agent
+     * archive.
+     */
     Optional<String> script(UUID invitation);
 
     /**
@@ -17,6 +20,6 @@ public interface JoinHandler {
      */
     Json claim(JoinRequest request, String from);
 
-    /** Ends the invitation that this newcomer has taken. */
+    /** Closes the invitation that the caller has claimed. */
     Json done(JoinRequest request);
 }

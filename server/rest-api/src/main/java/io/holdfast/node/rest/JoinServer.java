@@ -59,12 +59,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTPS server for those who join and have no certificate yet: four calls (ROLES.md). It is separate and single-threaded, so
- * that the REST API accepts no anonymous peers and a firewall can block joining alone.
+ * The HTTPS server for joining peers, which have no certificate yet: four calls (ROLES.md). It is separate and single-threaded,
+ * so that the REST API accepts no anonymous peers and a firewall can block joining alone.
  *
- * <p>A connection carries one request, of {@value #MAX_WIRE_BYTES} bytes with its handshake, within {@value
- * #REQUEST_SECONDS} s. For the {@link ConnectionLimiter}, it has authenticated once it has shown
- * an invitation. The agent's program goes to {@value #DOWNLOADS} invitations at once, twice to each.
+ * <p>A connection carries one request, of at most {@value #MAX_WIRE_BYTES} bytes including the handshake, within {@value
+ * #REQUEST_TIMEOUT_SECONDS} s. For the {@link ConnectionLimiter}, it is authenticated once it has presented an invitation. Up
+ * to {@value #MAX_DOWNLOADERS} invitations may download the agent at once, with two downloads each.
  */
 public final class JoinServer implements AutoCloseable {
     static final int MAX_WIRE_BYTES = 16 << 10;
@@ -169,7 +169,7 @@ public final class JoinServer implements AutoCloseable {
         RequestHeaderLimiter.bound(channel.pipeline());
     }
 
-    /** Cuts whoever sends more than a handshake and a request take. */
+    /** Closes a connection that sends more bytes than a handshake and a request need. */
     private static final class Meter extends ChannelInboundHandlerAdapter {
         private long bytes;
 
@@ -186,7 +186,7 @@ public final class JoinServer implements AutoCloseable {
         }
     }
 
-    /** One connection. */
+    /** Handles the single request of one connection. */
     private final class Connection extends SimpleChannelInboundHandler<FullHttpRequest> {
         private final Channel channel;
         private Future<?> deadline;
@@ -320,15 +320,15 @@ public final class JoinServer implements AutoCloseable {
             channel.writeAndFlush(content).addListener(ChannelFutureListener.CLOSE);
         }
 
-        /** Strangers write nothing into the log. */
+        /** Logs only at debug level, so that unauthenticated peers cannot fill the log. */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            LOG.debug("Cut {}", channel.remoteAddress(), cause);
+            LOG.debug("Closed the connection from {}", channel.remoteAddress(), cause);
             HttpConnectionLimiter.cut(channel);
         }
     }
 
-    /** Cuts all connections. */
+    /** Closes the port and all connections. */
     @Override
     public void close() {
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();

@@ -24,7 +24,7 @@ class OwnersController {
         this.api = api;
     }
 
-    /** The clients with their owners, and whether these have certified them. */
+    /** Lists the clients with their owners and certification status. */
     @AllowOwners
     @Get("/systems")
     List<OwnerApi.Owned> systems(HttpRequest<?> request) {

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** Resolves the users on whose behalf portals call. Thread-safe; blocks. */
 public interface PortalSessionResolver {
-    /** Of a node that lets no owner in. */
+    /** The resolver of a node that serves no portal. */
     PortalSessionResolver NONE =
             new PortalSessionResolver() {
                 @Override
@@ -24,13 +24,13 @@ public interface PortalSessionResolver {
                 }
             };
 
-    /** The data owner of a session that is good now, with that person's key; empty for anything else. */
+    /** Returns the identity and key of the data owner of a valid session; otherwise empty. */
     Optional<Identity> owner(String session);
 
-    /** Where owners sign in and out. The session may be empty. */
+    /** Returns the API through which owners sign in and out. The session may be empty. */
     PortalApi desk(String session);
 
-    /** The answer to a call that needs an owner's session, and has none. */
+    /** Returns the error for a call that lacks a required owner session. */
     static ApiException noSession() {
         return ApiException.forbidden(
                 "Refused: no data owner is signed in, and a portal itself may do nothing",

@@ -26,7 +26,7 @@ final class RequestSignatureCheck {
     /** How far the clocks of an operator and of a node may be apart. */
     static final Duration WINDOW = Duration.ofMinutes(5);
 
-    /** Of so many operations it is known what they were for; at 22 ms a write, more than come. */
+    /** More operations than can arrive while a signature is valid, at 22 ms per write. */
     private static final int REMEMBERED = 50_000;
 
     private final TlsMaterial tls;
@@ -48,7 +48,7 @@ final class RequestSignatureCheck {
     }
 
     /**
-     * Who signed it.
+     * Verifies the request, and returns its signer.
      *
      * @throws Forbidden with the reason
      */
@@ -84,7 +84,7 @@ final class RequestSignatureCheck {
         return signer;
     }
 
-    /** Signs a request for a data owner whose session has brought the key here. */
+    /** Signs a request with the key from a data owner's session. */
     SignedRequest sign(Identity owner, String method, String path, byte[] body) {
         return SignedRequest.sign(
                 owner, method, path, body, clock.instant(), Uuid7.of(clock.millis(), random));

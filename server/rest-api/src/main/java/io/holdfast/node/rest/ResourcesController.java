@@ -33,14 +33,14 @@ class ResourcesController {
         this.api = api;
     }
 
-    /** Resources by type and name. */
+    /** Lists resources, sorted by type and name. */
     @AllowNodes("shows an operator what the leader knows")
     @Get
     List<ResourceView> list(HttpRequest<?> request, @QueryValue @Nullable String type) {
         return ControllerSupport.as(request, () -> api.resources(type));
     }
 
-    /** Writes a resource. Its version is the one it replaces, or -1 for whichever. */
+    /** Writes a resource. Its version is that of the resource it replaces, or -1 to replace any version. */
     @AllowNodes("keeps the report of its own rehearsal")
     @Put("/{id}")
     Saved<ResourceView> put(HttpRequest<?> request, String id, @Body ResourceView resource) {
@@ -87,14 +87,14 @@ class ResourcesController {
         return ControllerSupport.as(request, () -> api.change(changes));
     }
 
-    /** When each client was backed up last, and will be next. */
+    /** Lists the clients with the times of their last and next backups. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/clients")
     List<ClientView> clients(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::clients);
     }
 
-    /** Deletes a resource. Refused while others name it. The result is its id. */
+    /** Deletes a resource, and returns its id. Refused while other resources refer to it. */
     @Delete("/{id}")
     Saved<UUID> delete(HttpRequest<?> request, String id) {
         UUID named = ControllerSupport.uuid("resource", id);

@@ -59,20 +59,23 @@ final class RestAuthFilter {
         this.alarms = alarms;
     }
 
-    /** The caller of a request that passed. */
+    /** Returns the caller of an authenticated request. */
     static Caller caller(HttpRequest<?> request) {
         return request.getAttribute(CALLER, Caller.class)
                 .orElseThrow(() -> new IllegalStateException("request passed without an identity"));
     }
 
-    /** Whose certificate a request came with, also one that did not pass. */
+    /** Returns the name in the request's client certificate, even if the request was refused. */
     static String name(HttpRequest<?> request) {
         return request.getAttribute(PEER, PeerIdentity.class)
                 .map(p -> p.role().equals(PeerIdentity.OPERATOR) ? p.id() : p.role() + " " + p.id())
                 .orElse("(nobody)");
     }
 
-    /** Before a byte of the body is kept. Nodes send on what has passed here, and administrators can do worse. */
+    /**
+     * Rate-limits large bodies before they are buffered. Exempts nodes, which forward already checked requests, and
+     * administrators.
+     */
     @RequestFilter
     @Order(1)
     void weigh(HttpRequest<?> request) {
@@ -91,7 +94,7 @@ final class RestAuthFilter {
         }
     }
 
-    /** Who sends a request, unless that is a node or an administrator. */
+    /** Returns the sender's key for the body limit; empty for a node or an administrator. */
     private static Optional<String> bounded(HttpRequest<?> request) {
         try {
             X509Certificate certificate = certificate(request);
@@ -132,8 +135,8 @@ final class RestAuthFilter {
             request.setAttribute(
                     CALLER, admit(peer, rights, request, body == null ? NOTHING : body));
         } catch (Forbidden e) {
-            // An operator may have a wrong clock, or the wrong folder; others have no business
-            // here.
+            // An operator may just have a wrong clock or context; from any other peer, a refused
+            // request is suspicious.
             if (!peer.role().equals(PeerIdentity.OPERATOR)) {
                 alarms.raise(peer.uri(), SecurityAlarmSink.REQUEST, String.valueOf(e.getMessage()));
             }
@@ -185,7 +188,10 @@ final class RestAuthFilter {
         return caller;
     }
 
-    /** What changes something is signed here, with the owner's key: from then on it is as any operator's request. */
+    /**
+     * Authenticates a portal's request. A change is signed here with the owner's key, and then handled like an operator's
+     * request.
+     */
     private Caller throughPortal(PeerIdentity portal, HttpRequest<?> request, byte[] body) {
         if (isAtDesk(request)) {
             return new Caller(portal.role(), portal.id(), null);
@@ -220,7 +226,7 @@ final class RestAuthFilter {
                 .isPresent();
     }
 
-    /** The data owner's session that a portal shows; empty without one. */
+    /** Returns the owner session that a portal has sent; empty without one. */
     static String session(HttpRequest<?> request) {
         return Objects.requireNonNullElse(request.getHeaders().get(PortalApi.SESSION), "");
     }
@@ -257,7 +263,7 @@ final class RestAuthFilter {
                 from);
     }
 
-    /** What is not there at all is answered so, whoever asks. */
+    /** Also true for an unknown route, so that every caller gets a 404. */
     private static boolean isForNodes(HttpRequest<?> request) {
         return RouteAttributes.getRouteInfo(request)
                 .map(route -> route.getAnnotationMetadata().hasAnnotation(AllowNodes.class))

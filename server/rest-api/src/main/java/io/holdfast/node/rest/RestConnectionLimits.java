@@ -26,7 +26,7 @@ import java.util.Set;
 final class RestConnectionLimits
         implements BeanCreatedEventListener<NettyServerCustomizer.Registry>, NettyServerCustomizer {
 
-    /** Who may have the node buffer a request, before {@link RestAuthFilter} judges it. */
+    /** The roles whose requests are buffered, for {@link RestAuthFilter} to check. */
     private static final Set<String> ROLES =
             Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR, PeerIdentity.PORTAL);
 
@@ -66,7 +66,7 @@ final class RestConnectionLimits
                 });
     }
 
-    /** Not within the handshake: anybody can show another's certificate there, and the alarm would name that one. */
+    /** Runs after the handshake: until then anyone can present another peer's certificate, and the alarm would blame that peer. */
     private void admit(Channel channel, SslHandler tls) {
         PeerIdentity peer = PeerIdentity.of(tls.engine().getSession());
         if (!ROLES.contains(peer.role())) {
@@ -94,7 +94,7 @@ final class RestConnectionLimits
         HttpConnectionLimiter.cut(channel);
     }
 
-    /** Drops what came together with the end of a handshake. */
+    /** Drops the data that arrived together with the end of a rejected peer's handshake. */
     private static final class EarlyDataDropper extends SimpleChannelInboundHandler<Object> {
         @Override
         protected void channelRead0(ChannelHandlerContext context, Object bytes) {}

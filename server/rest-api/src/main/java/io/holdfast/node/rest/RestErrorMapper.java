@@ -23,18 +23,18 @@ import org.slf4j.LoggerFactory;
 final class RestErrorMapper {
     private RestErrorMapper() {}
 
-    /** Our refusals and failures, with the status of their kind. */
+    /** Maps an {@link ApiException} to the HTTP status of its kind. */
     @Singleton
     static final class OfApi implements ExceptionHandler<ApiException, HttpResponse<ErrorView>> {
         @Override
-        @SuppressWarnings("rawtypes") // Micronaut's interface is so
+        @SuppressWarnings("rawtypes") // required by Micronaut's interface
         public HttpResponse<ErrorView> handle(HttpRequest request, ApiException exception) {
             return HttpResponse.<ErrorView>status(exception.httpStatus(), "")
                     .body(exception.view());
         }
     }
 
-    /** What the caller may not do. */
+    /** Logs and audits a forbidden request, and answers 403. */
     @Singleton
     static final class OfForbidden implements ExceptionHandler<Forbidden, HttpResponse<ErrorView>> {
         private static final Logger LOG = LoggerFactory.getLogger(OfForbidden.class);
@@ -46,7 +46,7 @@ final class RestErrorMapper {
         }
 
         @Override
-        @SuppressWarnings("rawtypes") // Micronaut's interface is so
+        @SuppressWarnings("rawtypes") // required by Micronaut's interface
         public HttpResponse<ErrorView> handle(HttpRequest request, Forbidden exception) {
             LOG.warn("{} from {}", exception.getMessage(), request.getRemoteAddress());
             audit.note(
@@ -61,12 +61,12 @@ final class RestErrorMapper {
         }
     }
 
-    /** A text in the request that has not the form it should have. */
+    /** Maps a malformed value in the request to 400. */
     @Singleton
     static final class OfFormat
             implements ExceptionHandler<FormatException, HttpResponse<ErrorView>> {
         @Override
-        @SuppressWarnings("rawtypes") // Micronaut's interface is so
+        @SuppressWarnings("rawtypes") // required by Micronaut's interface
         public HttpResponse<ErrorView> handle(HttpRequest request, FormatException exception) {
             return HttpResponse.badRequest(
                     new ApiException(
@@ -77,7 +77,7 @@ final class RestErrorMapper {
         }
     }
 
-    /** What Micronaut finds itself: no such path, no JSON, a missing parameter, a bug. */
+    /** Maps the errors that Micronaut detects: an unknown path, invalid JSON, a missing parameter, an unexpected exception. */
     @Singleton
     static final class OfMicronaut implements ErrorResponseProcessor<ErrorView> {
         @Override

@@ -47,10 +47,10 @@ public final class RestServer implements AutoCloseable {
     /** Property that the beans of this package require. */
     static final String ENABLED = "holdfast.rest";
 
-    /** How long a call waits for its turn: less than a client does for the answer. */
+    /** How long a call waits for a permit; shorter than the client's response timeout. */
     private static final Duration TURN = Duration.ofSeconds(20);
 
-    /** A listing of another client's piece has a grant in its address. */
+    /** Large, because the URL that lists another client's backup contains a read grant. */
     private static final int MAX_LINE_BYTES = 16 << 10;
 
     private final ApplicationContext context;
@@ -65,7 +65,7 @@ public final class RestServer implements AutoCloseable {
      * Starts the server at the configured host and port.
      *
      * @param tls of role {@code node}
-     * @param alarms notified of requests that no honest program makes
+     * @param alarms notified of requests that only an attacker or a faulty program sends
      * @param audit notified of requests that are refused before they become a call
      * @throws IOException when the port is taken or the host is not an address of this machine
      */
@@ -84,7 +84,7 @@ public final class RestServer implements AutoCloseable {
                 api,
                 alarms,
                 audit,
-                InstantSource.system(), // by which RestClient signs
+                InstantSource.system(), // the clock that RestClient signs with
                 portals);
     }
 
@@ -153,7 +153,7 @@ public final class RestServer implements AutoCloseable {
         }
     }
 
-    /** Who is no administrator has few calls answered at once. */
+    /** Limits the concurrent calls of each user who is not an administrator. */
     private static NodeApi inTurns(NodeApi api) {
         LargeResponseLimiter turns = new LargeResponseLimiter(TURN);
         return Apis.answering(call -> {
@@ -168,12 +168,11 @@ public final class RestServer implements AutoCloseable {
         });
     }
 
-    /** The port that it listens at. */
     public int port() {
         return server.getPort();
     }
 
-    /** What it serves, as in {@code GET /api/v1/jobs/{id}}; sorted. */
+    /** Returns the served routes, such as {@code GET /api/v1/jobs/{id}}. */
     SortedSet<String> routes() {
         return context.getBean(Router.class)
                 .uriRoutes()
@@ -182,7 +181,7 @@ public final class RestServer implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Answers what it has, then stops. */
+    /** Finishes the requests in progress, then stops. */
     @Override
     public void close() {
         server.stop();

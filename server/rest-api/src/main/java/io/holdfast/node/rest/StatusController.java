@@ -68,7 +68,7 @@ class StatusController {
         return ControllerSupport.as(request, () -> api.resolve(identifier));
     }
 
-    /** This document. */
+    /** Returns the OpenAPI document. */
     @Get("/api/v1/openapi.yml")
     @Produces(MediaType.APPLICATION_YAML)
     @Hidden
