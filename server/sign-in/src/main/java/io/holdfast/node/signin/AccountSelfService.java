@@ -17,9 +17,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 
 /**
- * The changes that users make to their own accounts. Each change seals the account under a new opener, which ends all its sessions, and
- * answers with a new one. The key stays. It needs a leader, and throws {@link io.holdfast.node.api.ApiException} without. Thread-safe;
- * blocks.
+ * The changes that users make to their own accounts. Each change encrypts the account under a new opener key, which ends all
+ * its sessions, and returns a new session. The account's private key stays. A change needs a leader, and throws {@link
+ * io.holdfast.node.api.ApiException} without one. Thread-safe; blocks.
  */
 public final class AccountSelfService {
     private static final Duration FOR_SCAN = Duration.ofMinutes(30);
@@ -31,16 +31,15 @@ public final class AccountSelfService {
     private final BrowserTokenSealer notes;
     private final BiConsumer<UserSession, PeopleApi.AccountChange> writer;
 
-    /** A second factor that does not count yet; {@code ticket} comes back with its first code. */
+    /** A second factor that is not active yet. The browser sends {@code ticket} back with the first code. */
     public record Draft(TotpFactor factor, String ticket) {
-        /** What a page shows of it to a person of a cluster. */
         public PortalApi.Draft shown(String cluster, String name) {
             return new PortalApi.Draft(
                     ticket, factor.uri(cluster, name), factor.secret(), factor.spares());
         }
     }
 
-    /** @param writer calls {@link PeopleApi#changeOwnAccount} as the person of a session */
+    /** @param writer calls {@link PeopleApi#changeOwnAccount} as the session's user */
     public AccountSelfService(
             SignInService signIns, BiConsumer<UserSession, PeopleApi.AccountChange> writer) {
         this.signIns = signIns;
@@ -49,7 +48,7 @@ public final class AccountSelfService {
         this.writer = writer;
     }
 
-    /** Whose link that is. Looking does not use it up. */
+    /** Returns the name of the user whom a link invites, without consuming the link. */
     public String invited(String pass) throws SignInDeniedException {
         return linked(pass).name();
     }
@@ -66,7 +65,7 @@ public final class AccountSelfService {
         return session;
     }
 
-    /** Chooses the first password, which ends the link. */
+    /** Sets the first password, which invalidates the invitation link. */
     public SignedIn choose(String pass, String password) throws SignInDeniedException {
         UserSession session = linked(pass);
         SignedIn in = seal(session, strong(session, password), session.wallet);
@@ -74,14 +73,13 @@ public final class AccountSelfService {
         return in;
     }
 
-    /** Changes the password. */
     public SignedIn changePassword(UserSession session, String old, String next)
             throws SignInDeniedException {
         prove(session, old);
         return seal(session, strong(session, next), session.wallet);
     }
 
-    /** The draft that a ticket of this session stands for; else a new one. */
+    /** Returns the draft of a ticket from this session, or a new draft if the ticket is invalid. */
     public Draft draft(UserSession session, String ticket) {
         String purpose = "factor for " + session.mark;
         SealingKey seed =
@@ -91,7 +89,7 @@ public final class AccountSelfService {
         return new Draft(new TotpFactor(seed), notes.write(purpose, FOR_SCAN, seed.print()));
     }
 
-    /** Makes a draft count, once the app has shown that it has it. */
+    /** Activates a draft, once a valid code proves that the authenticator app has it. */
     public SignedIn addFactor(UserSession session, String password, Draft draft, String code)
             throws SignInDeniedException {
         if (session.wallet.factor().isPresent()) {
@@ -105,14 +103,13 @@ public final class AccountSelfService {
         return seal(session, password, session.wallet.with(Optional.of(draft.factor().seed())));
     }
 
-    /** Turns the second factor off. It asks for no code: the session took one, which may have been the last spare one. */
+    /** Turns the second factor off. Needs no code: signing in took one, which may have been the last spare code. */
     public SignedIn removeFactor(UserSession session, String password)
             throws SignInDeniedException {
         prove(session, password);
         return seal(session, password, session.wallet.with(Optional.empty()));
     }
 
-    /** How many spare codes are unused. */
     public long sparesLeft(UserSession session) {
         return session.wallet.factor().map(TotpFactor::new).stream()
                 .flatMap(factor -> factor.spares().stream().map(factor::mark))
@@ -154,7 +151,8 @@ public final class AccountSelfService {
                         old.name(),
                         JoinToken.digest(old.field(UserAccount.WALLET)),
                         next.fields()));
-        // The leader has it. The next page needs it in this node's copy.
+        // The leader has committed the change. Wait for this node's copy, which the next page
+        // reads.
         for (int i = 0;
                 i < LOOKS
                         && sessions.register

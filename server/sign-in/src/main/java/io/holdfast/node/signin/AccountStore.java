@@ -13,21 +13,22 @@ public interface AccountStore {
     /** The MBR; empty until this node has the cluster state. */
     Optional<Mbr> mbr();
 
-    /** An account by its id. */
     Optional<UserAccount> account(UUID id);
 
-    /** An account by its name. */
     Optional<UserAccount> account(String name);
 
-    /** All accounts, by name. */
+    /** Returns all accounts, sorted by name. */
     List<UserAccount> everybody();
 
-    /** The provider of single sign-on at portals, or else at the console, if there is one. */
+    /** Returns the single sign-on configuration of the portals or of the console, if any. */
     Optional<SsoConfig> signOn(boolean atPortal);
 
-    /** How a user wants dates. */
     Dates dates(String name);
 
-    /** Tells the leader what is used up. Blocks; may be repeated. @throws io.holdfast.node.api.ApiException when nobody leads */
+    /**
+     * Reports used sessions and codes to the leader. Blocks; idempotent.
+     *
+     * @throws io.holdfast.node.api.ApiException if there is no leader
+     */
     void spend(UUID account, UsedTokenMarks marks);
 }

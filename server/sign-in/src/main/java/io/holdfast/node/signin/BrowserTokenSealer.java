@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** Encrypts short, expiring tokens that a browser sends back, with a key that only the nodes have. Thread-safe. */
 record BrowserTokenSealer(SealingKey nodes, InstantSource clock, SecureRandom random) {
-    /** What was written, and until when it counts. */
+    /** The decrypted content of a token. */
     record Note(Instant until, List<String> words) {
         String word(int index) {
             return words.get(index);
@@ -28,7 +28,7 @@ record BrowserTokenSealer(SealingKey nodes, InstantSource clock, SecureRandom ra
         return nodes.close(purpose, note.print(), random);
     }
 
-    /** Empty when no node has written it for this purpose, or it has ended. */
+    /** Decrypts a token; empty if it has expired, or no node sealed it for this purpose. */
     Optional<Note> read(String purpose, String text) {
         return nodes.open(purpose, text)
                 .map(open -> Json.parse(open).view())
@@ -39,7 +39,6 @@ record BrowserTokenSealer(SealingKey nodes, InstantSource clock, SecureRandom ra
                 .filter(note -> clock.instant().isBefore(note.until()));
     }
 
-    /** A word that was never there before. */
     String fresh() {
         return SealingKey.random(random).print();
     }

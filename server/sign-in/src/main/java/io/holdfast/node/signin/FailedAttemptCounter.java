@@ -25,7 +25,11 @@ final class FailedAttemptCounter {
         this.free = free;
     }
 
-    /** Begins a try, and says how many wrong ones were before it. @throws Denied when it is too early; that does not count */
+    /**
+     * Counts an attempt, and returns the number of failures before it.
+     *
+     * @throws SignInDeniedException if the attempt is too early; it is then not counted
+     */
     synchronized int begin(String key, Instant now) throws SignInDeniedException {
         int wrong = wrong(key, now);
         counts.putLast(key, new Count(wrong + 1, now));
@@ -35,7 +39,7 @@ final class FailedAttemptCounter {
         return wrong;
     }
 
-    /** The same without beginning one. */
+    /** Returns the number of failures, without counting an attempt. Throws if an attempt now would be too early. */
     synchronized int wrong(String key, Instant now) throws SignInDeniedException {
         Count count = counts.getOrDefault(key, new Count(0, now));
         Duration since = Duration.between(count.last(), now).abs();
@@ -54,7 +58,7 @@ final class FailedAttemptCounter {
         return wrong;
     }
 
-    /** The last try was not wrong; earlier ones still count. */
+    /** Uncounts the last attempt; earlier failures still count. */
     synchronized void takeBack(String key) {
         counts.computeIfPresent(
                 key, (_, c) -> c.wrong() == 1 ? null : new Count(c.wrong() - 1, c.last()));

@@ -18,7 +18,7 @@ import java.util.function.Function;
  * the oldest have already given up. Not thread-safe.
  */
 final class FairQueue<T> {
-    /** Parties whose last turn is remembered. */
+    /** The number of parties whose last turn is remembered. */
     private static final int REMEMBERED = 4096;
 
     private final Party all = new Party("");
@@ -38,12 +38,11 @@ final class FairQueue<T> {
         }
     }
 
-    /** How many wait. */
     int size() {
         return paths.size();
     }
 
-    /** @param path no name in it stands for a party of another width elsewhere */
+    /** @param path the item's parties, widest first; a name must not occur at different depths in different paths */
     void add(T one, List<String> path) {
         paths.put(one, path);
         Party party = all;
@@ -55,7 +54,7 @@ final class FairQueue<T> {
         party.own.add(one);
     }
 
-    /** Takes out whose turn it is. Somebody must wait. */
+    /** Removes and returns the next item to serve. The queue must not be empty. */
     T next() {
         T one =
                 first(
@@ -71,12 +70,12 @@ final class FairQueue<T> {
         return one;
     }
 
-    /** The parties of a path have used their turn well: it does not count. */
+    /** Forgets the last turn of the parties on a path, so that it does not lower their priority. */
     void forgive(List<String> path) {
         path.forEach(lastTurn::remove);
     }
 
-    /** Takes out the oldest of the largest party. Somebody must wait. */
+    /** Removes and returns the oldest item of the largest party. The queue must not be empty. */
     T ofLargest() {
         T one =
                 first(

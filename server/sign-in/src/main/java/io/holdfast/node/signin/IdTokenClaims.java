@@ -23,8 +23,8 @@ import java.util.Optional;
 /**
  * The claims that a single sign-on provider has made about a user.
  *
- * @param who the value of the name claim
- * @param key that of the key claim; or empty
+ * @param userName the value of the name claim
+ * @param key the value of the key claim; may be empty
  */
 public record IdTokenClaims(String who, String key) {
     private static final Duration CLOCKS = Duration.ofMinutes(1);
@@ -38,11 +38,11 @@ public record IdTokenClaims(String who, String key) {
     }
 
     /**
-     * Checks a token as OpenID Connect Core 3.1.3.7 says. Pure.
+     * Validates an ID token as in OpenID Connect Core 3.1.3.7. Pure.
      *
-     * @param keys the provider's public ones, as a JWK set
-     * @param nonce what this very sign-in has asked with
-     * @throws FormatException which never shows the token
+     * @param jwks the provider's public keys
+     * @param nonce the nonce that this sign-in sent
+     * @throws FormatException if the token is invalid; the message never contains the token
      */
     public static IdTokenClaims check(
             String text, String keys, SsoConfig provider, String nonce, Instant now) {
@@ -50,7 +50,7 @@ public record IdTokenClaims(String who, String key) {
         return new IdTokenClaims(name(claims, provider), key(claims, provider));
     }
 
-    /** The same, but asks UserInfo for the claims that the token lacks (OpenID Connect Core 5.4). */
+    /** Validates an ID token, and fetches the claims that it lacks from UserInfo (OpenID Connect Core 5.4). */
     static IdTokenClaims check(
             String text,
             String keys,
@@ -91,7 +91,7 @@ public record IdTokenClaims(String who, String key) {
         }
     }
 
-    /** An address and its verification come from one set of claims, so that neither vouches for another address. */
+    /** Reads a mail address and its verified flag from the same claim set, so that the flag cannot refer to another address. */
     private static String name(JWTClaimsSet claims, SsoConfig provider) {
         require(
                 claims.getClaim(provider.nameClaim()) instanceof String,
@@ -149,7 +149,7 @@ public record IdTokenClaims(String who, String key) {
                 }
             }
         } catch (ParseException | JOSEException | RuntimeException e) {
-            // Its message may have a part of the token in it.
+            // The exception is dropped, because its message may contain part of the token.
         }
         throw refused("a signature by one of the provider's keys");
     }
@@ -164,7 +164,7 @@ public record IdTokenClaims(String who, String key) {
         return new FormatException("ID token", "(hidden)", 0, expected);
     }
 
-    /** Never the key. */
+    /** Omits the secret key claim. */
     @Override
     public String toString() {
         return who;

@@ -29,8 +29,8 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
 /**
- * Signs people in by OpenID Connect: the code flow with PKCE, state and nonce. The provider is asked only while somebody does that, and nothing of
- * it is kept, so nothing else depends on it. Thread-safe; blocks.
+ * Signs users in by OpenID Connect: the code flow with PKCE, state and nonce. The provider is contacted only during a sign-in
+ * and nothing is cached, so nothing else depends on it. Thread-safe; blocks.
  */
 public final class OidcSignInService {
     /** How long a user may take at the provider. */
@@ -46,23 +46,21 @@ public final class OidcSignInService {
     private final Semaphore calls = new Semaphore(AT_ONCE);
     private final FailedAttemptCounter tries = new FailedAttemptCounter(FREE_CALLS);
 
-    /** Where the browser goes, and the cookie that it has to come back with. */
+    /** The provider URL to redirect to, and the cookie that the browser must bring back. */
     public record Redirect(String address, String trip) {}
 
-    /** Who came back, and to which page. */
+    /** A completed sign-in, and the page to return to. */
     public record Callback(SignInService.SignedIn in, String back) {}
 
     private interface Talk<T> {
         T with(OidcHttpClient line, JsonView discovered) throws IOException;
     }
 
-    /** That of a node. */
     public OidcSignInService(SignInService signIns) {
         this.signIns = signIns;
         this.sessions = signIns.sessions;
     }
 
-    /** The provider's host, if there is one. */
     public Optional<String> host() {
         return sessions.register
                 .signOn(signIns.atPortal)
@@ -82,7 +80,11 @@ public final class OidcSignInService {
                         () -> new SignInDeniedException("This cluster has no single sign-on."));
     }
 
-    /** @param console {@code https://HOST:PORT}, as the browser knows it; the provider checks that */
+    /**
+     * Starts a sign-in.
+     *
+     * @param baseUrl {@code https://HOST:PORT} as the browser sees it; the provider validates it
+     */
     public Redirect leave(String console, String back, InetAddress from)
             throws SignInDeniedException {
         SsoConfig provider = provider();
@@ -116,7 +118,7 @@ public final class OidcSignInService {
                 .toURI();
     }
 
-    /** Judges what a browser brings back. */
+    /** Validates the provider's callback, and signs the user in. */
     public Callback arrive(String trip, String state, String code, InetAddress from)
             throws SignInDeniedException {
         Optional<UserAccount> account = Optional.empty();
@@ -211,7 +213,7 @@ public final class OidcSignInService {
                                 : Optional.empty());
     }
 
-    /** Strangers can cause this, so it is bounded: for each of them, and for all. */
+    /** Unauthenticated clients can trigger this call, so it is limited per address and in total. */
     private <T> T talk(SsoConfig provider, InetAddress from, Talk<T> talk)
             throws SignInDeniedException {
         var _ = tries.begin(SignInThrottle.source(from), sessions.notes.clock().instant());

@@ -16,7 +16,10 @@ import java.net.InetAddress;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Signs data owners in for portals: the key is opened here, and the portal gets a sealed session. Thread-safe; blocks. */
+/**
+ * Signs data owners in for portals. The owner's key is decrypted here; the portal gets only an encrypted session. Thread-safe;
+ * blocks.
+ */
 public final class PortalSignInService implements PortalSessionResolver {
     private final SessionManager sessions;
     private final SignInService signIns;
@@ -72,7 +75,7 @@ public final class PortalSignInService implements PortalSessionResolver {
         };
     }
 
-    /** The browser's address, as the portal says it. */
+    /** Returns the browser's address, as reported by the portal. */
     private static InetAddress browser() {
         try {
             return InetAddress.ofLiteral(Origin.current().onward().split(" ", 2)[0]);
@@ -88,7 +91,10 @@ public final class PortalSignInService implements PortalSessionResolver {
             this.cookie = cookie;
         }
 
-        /** A node without the cluster state knows no session, and must not say that one has ended. */
+        /**
+         * A node without the cluster state cannot validate sessions, so it answers UNAVAILABLE instead of reporting the session
+         * as ended.
+         */
         private UserSession session() {
             if (sessions.register.mbr().isEmpty()) {
                 throw new ApiException(

@@ -63,7 +63,7 @@ final class ReplayGuard implements AutoCloseable {
                         .contains(mark + ":");
     }
 
-    /** Whether so much of an account is owed that it must not begin more. */
+    /** Whether the account has so many unreplicated marks that it must not start another session. */
     boolean isFull(UserAccount account) {
         return owed(account).ends().size() >= UsedTokenMarks.MOST;
     }
@@ -72,7 +72,7 @@ final class ReplayGuard implements AutoCloseable {
         return owed.getOrDefault(account.id(), UsedTokenMarks.NONE);
     }
 
-    /** Uses something up; false when it was already. */
+    /** Marks a token as used; returns false if it already was. */
     synchronized boolean take(UserAccount account, String mark, Instant until) {
         if (has(account, mark)) {
             return false;
@@ -101,7 +101,7 @@ final class ReplayGuard implements AutoCloseable {
         }
     }
 
-    /** One try to bring into the cluster state what is owed. */
+    /** Makes one attempt to write the pending marks to the cluster state. */
     void tell() {
         forgetWhatIsKnown();
         owed.forEach((account, marks) -> {
@@ -134,7 +134,7 @@ final class ReplayGuard implements AutoCloseable {
         }
     }
 
-    /** A full disk must keep nobody from signing in. */
+    /** Saves the pending marks. A failure is only logged, so that a full disk does not block sign-ins. */
     private void save() {
         Json.Builder all = Json.object();
         owed.forEach((id, marks) -> all.put(id.toString(), marks.print()));

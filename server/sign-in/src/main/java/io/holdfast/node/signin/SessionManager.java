@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * request costs one AES-GCM operation and a few validity lookups in the cluster state. Thread-safe.
  */
 public final class SessionManager implements AutoCloseable {
-    /** How long a session lasts: a long night. */
+    /** Long enough for a night shift. */
     static final Duration LIFE = Duration.ofHours(12);
 
     private static final Logger LOG = LoggerFactory.getLogger(SessionManager.class);
@@ -62,10 +62,9 @@ public final class SessionManager implements AutoCloseable {
             CacheBuilder.newBuilder().maximumSize(MOST_OPEN).expireAfterAccess(KEPT).build();
     private final AtomicBoolean sweeps = new AtomicBoolean();
 
-    /** What somebody has brought; {@code mark} names the session. */
+    /** The credentials from a cookie, link or token; {@code mark} identifies the session. */
     record Claim(UserAccount account, SealingKey opener, String mark, Instant until) {}
 
-    /** Those of a node. */
     public SessionManager(
             NodeConfig config, TlsMaterial node, AccountStore register, InstantSource clock)
             throws IOException {
@@ -77,18 +76,18 @@ public final class SessionManager implements AutoCloseable {
         this.spent = new ReplayGuard(config.data().resolve("spent.json"), register, clock);
     }
 
-    /** The cookie of a new session. Nothing that a browser has sent goes into it. */
+    /** Returns the cookie of a new session. It contains no input from the browser. */
     String begin(UserAccount account, SealingKey opener) {
         return notes.write(
                 COOKIE, LIFE, account.id().toString(), opener.print(), opener.mark(notes.fresh()));
     }
 
-    /** The session of a cookie; empty when it is none, or has ended. */
+    /** Returns a cookie's session; empty if the cookie is invalid or the session has ended. */
     public Optional<UserSession> find(String cookie) {
         return claim(COOKIE, cookie).flatMap(this::opened);
     }
 
-    /** Reads a note whose words are account, opener and mark. */
+    /** Decrypts a sealed token whose fields are the account id, the opener key and the mark. */
     Optional<Claim> claim(String purpose, String text) {
         return notes.read(purpose, text)
                 .flatMap(note ->
@@ -101,7 +100,7 @@ public final class SessionManager implements AutoCloseable {
                                                 note.until())));
     }
 
-    /** What a link or a token opens, where that is the way of its account. */
+    /** Returns the claim of an invitation link or API token, if its account uses that sign-in method. */
     Optional<Claim> claim(AccountView.Way way, String text) {
         return AccountToken.parse(text)
                 .flatMap(pass ->
@@ -119,15 +118,15 @@ public final class SessionManager implements AutoCloseable {
                 .filter(claim -> notes.clock().instant().isBefore(claim.until()));
     }
 
-    /** Ends a session: here at once, at the other nodes as soon as somebody leads. */
+    /** Ends a session: at this node at once, and at the others as soon as there is a leader. */
     void end(UserSession session) {
         var _ = spent.take(session.account, session.mark, session.until().plus(KEPT));
         open.asMap().values().remove(session);
     }
 
     Optional<UserSession> opened(Claim claim) {
-        // With the opener in it: another node, which can write notes, must not get what is open
-        // here by its mark alone.
+        // The cache key depends on the opener key. Any node can seal tokens, so a mark alone must
+        // not give access to a cached session.
         String key = claim.opener().mark(claim.mark());
         try {
             Optional<Mbr> mbr = register.mbr();
@@ -148,7 +147,7 @@ public final class SessionManager implements AutoCloseable {
                 }
             }
         } catch (CertificateException e) {
-            LOG.debug("{} stays closed: {}", claim.account(), e.getMessage());
+            LOG.debug("Rejected a session of {}: {}", claim.account(), e.getMessage());
         } catch (IOException | FormatException e) {
             LOG.warn("{} cannot be opened: {}", claim.account(), e.getMessage());
         }
@@ -162,7 +161,10 @@ public final class SessionManager implements AutoCloseable {
                         .allMatch(f -> session.account.field(f).equals(now.field(f)));
     }
 
-    /** The folder is never closed, since a command may still read it: it goes with the last who has it. */
+    /**
+     * Decrypts the account into an in-memory folder. That folder is left to the garbage collector, since a command may still
+     * read it.
+     */
     private UserSession unpack(Claim claim, Mbr mbr) throws CertificateException, IOException {
         UserAccount account = claim.account();
         AccountSecrets secrets =
@@ -192,7 +194,7 @@ public final class SessionManager implements AutoCloseable {
         return session;
     }
 
-    /** Keys must leave also when no further request comes. */
+    /** Schedules a cache cleanup, so that decrypted keys leave memory even without further requests. */
     private void sweepLater() {
         if (open.size() > 0 && sweeps.compareAndSet(false, true)) {
             CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES)

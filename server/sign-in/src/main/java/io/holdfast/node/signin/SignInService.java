@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /** Signs users in and out, and audits it. Asks no other node, and waits for no write. Thread-safe; blocks. */
 public final class SignInService {
-    /** For how long a browser is known as one that somebody has signed in with. */
+    /** How long a browser is recognized after a sign-in. */
     public static final Duration KNOWN = Duration.ofDays(400);
 
     private static final Duration FOR_CODE = Duration.ofMinutes(5);
@@ -35,35 +35,37 @@ public final class SignInService {
     private final Audit audit;
     final boolean atPortal;
 
-    /** At a portal, by name: the address is the portal's word, and a stolen one would name a new one each time. */
+    /** Portal attempts by user name: the portal reports the address, and a compromised portal could report a new one each time. */
     private final FailedAttemptCounter names = new FailedAttemptCounter(FREE_AT_PORTAL);
 
-    /** The same of names that nobody has, so that no answer tells them apart; apart, or they would push the others out. */
+    /**
+     * Unknown names are throttled alike, so that responses do not reveal them, but separately, so that they cannot evict real
+     * names.
+     */
     private final FailedAttemptCounter madeUp = new FailedAttemptCounter(FREE_AT_PORTAL);
 
-    /** By account: only who has its password can add to them. */
+    /** Code attempts by account. Only a caller who knows the password can add to them. */
     private final FailedAttemptCounter codes = new FailedAttemptCounter(SignInThrottle.FREE);
 
     /** The result of a sign-in step. */
     public sealed interface Step {}
 
     /**
-     * Signed in.
+     * A completed sign-in.
      *
-     * @param session the cookie of the session
-     * @param browser the cookie by which this browser's tries are counted apart from those of others at its address
+     * @param browserCookie lets this browser's attempts be counted separately from others at its address
      */
     public record SignedIn(String session, String browser) implements Step {}
 
-    /** The password was right; {@code ticket} comes back with a code. */
+    /** The password was correct. The browser must send {@code ticket} back with a second-factor code. */
     public record NeedsCode(String ticket) implements Step {}
 
-    /** Those of a node's console. */
+    /** Creates the service for a node's console. */
     public SignInService(SessionManager sessions, Audit audit) {
         this(sessions, audit, false);
     }
 
-    /** @param atPortal whether they let in data owners alone; else everybody but these */
+    /** @param atPortal true to admit only data owners, false to admit everyone else */
     SignInService(SessionManager sessions, Audit audit, boolean atPortal) {
         this.atPortal = atPortal;
         this.sessions = sessions;
@@ -73,9 +75,9 @@ public final class SignInService {
     }
 
     /**
-     * Judges name and password. A name that nobody has takes as long, and gets the same answer.
+     * Checks a name and password. An unknown name takes as long as a wrong password, and gets the same answer.
      *
-     * @param browser {@link SignedIn#browser} of an earlier time, or anything
+     * @param browserCookie the {@link SignedIn#browserCookie} of an earlier sign-in; any other value is ignored
      */
     public Step password(String typed, String password, InetAddress from, String browser)
             throws SignInDeniedException {
@@ -93,7 +95,7 @@ public final class SignInService {
         String source = known.orElse(SignInThrottle.source(from));
         try {
             if (atPortal && known.isEmpty()) {
-                // What its own address may not try does not count against a name.
+                // An attempt that is throttled by its address does not count against the name.
                 throttle.requireTurn(source, name);
                 var _ = (account.isPresent() ? names : madeUp).begin(name, notes.clock().instant());
             }
@@ -132,7 +134,7 @@ public final class SignInService {
                 });
     }
 
-    /** Whether a code may still follow on a ticket. */
+    /** Whether the ticket is still valid for entering a code. */
     public boolean awaitsCode(String ticket) {
         return half(ticket).isPresent();
     }
@@ -148,7 +150,7 @@ public final class SignInService {
                 .map(TotpFactor::new);
     }
 
-    /** Judges the code that follows a right password. */
+    /** Checks the second-factor code that follows a correct password. */
     public SignedIn code(String ticket, String code) throws SignInDeniedException {
         Claim half =
                 half(ticket)
@@ -165,7 +167,7 @@ public final class SignInService {
         }
     }
 
-    /** Uses a code up, and says whether it was a spare one. */
+    /** Verifies and consumes a code, and returns whether it was a spare code. */
     boolean useCode(UserAccount account, TotpFactor factor, String code)
             throws SignInDeniedException {
         Instant now = notes.clock().instant();
@@ -233,13 +235,12 @@ public final class SignInService {
         return session;
     }
 
-    /** Signs out. */
     public void out(UserSession session) {
         sessions.end(session);
         note(session.name(), "log out", Deed.Result.DONE, "");
     }
 
-    /** Never notes a name that nobody has: it may be a password. */
+    /** Audits a refused sign-in. An unknown name is never recorded, since it may be a password. */
     SignInDeniedException refused(Optional<UserAccount> account, SignInDeniedException why) {
         note(
                 account.map(UserAccount::name).orElse(STRANGER),

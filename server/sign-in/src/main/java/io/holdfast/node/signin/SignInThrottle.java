@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  * network and then by address; a right password does not count as a turn. Thread-safe; blocks.
  */
 final class SignInThrottle {
-    /** Wrong tries of one source at one name before it has to wait. */
+    /** The failures that one source may have for one name before it has to wait. */
     static final int FREE = 5;
 
     private static final int FREE_FOR_ALL_NAMES = 30;
@@ -38,7 +38,10 @@ final class SignInThrottle {
         this.clock = clock;
     }
 
-    /** The source of an address: of IPv6 its network, since everybody has a whole one. Two wider networks stand before it. */
+    /**
+     * Returns an address's throttling key: two enclosing networks, then the address. For IPv6 that is its /64, since each user
+     * has one.
+     */
     static String source(InetAddress address) {
         byte[] bytes = address.getAddress();
         int own = Math.min(bytes.length, 8);
@@ -51,7 +54,11 @@ final class SignInThrottle {
         return List.of(((source.contains("/") ? "new/" : "known/") + source).split("/", -1));
     }
 
-    /** Tries a password; {@code guess} is empty for a wrong one. @throws Denied when it was not tried */
+    /**
+     * Runs a password check, which returns empty for a wrong password.
+     *
+     * @throws SignInDeniedException if the attempt is throttled, and was not run
+     */
     <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> guess)
             throws SignInDeniedException {
         String both = source + " " + name;
@@ -67,7 +74,7 @@ final class SignInThrottle {
         return result;
     }
 
-    /** Counts nothing. @throws Denied when this source would have to wait */
+    /** Throws if an attempt from this source would have to wait. Counts no attempt. */
     void requireTurn(String source, String name) throws SignInDeniedException {
         var _ = byName.wrong(source + " " + name, clock.instant());
         var _ = bySource.wrong(source, clock.instant());
@@ -83,7 +90,7 @@ final class SignInThrottle {
         }
     }
 
-    /** Does work with Argon2id for somebody who is signed in, when it is its turn. */
+    /** Runs Argon2id work for a signed-in user, through the same queue. */
     <T> T hash(Supplier<T> work) throws SignInDeniedException {
         return inTurn(path("signed in"), work);
     }
@@ -110,7 +117,7 @@ final class SignInThrottle {
         }
     }
 
-    /** Passes over those who have given up. */
+    /** Gives the turn to the next waiter, skipping those that have timed out. */
     private synchronized void handOn() {
         isHashing = false;
         while (!isHashing && line.size() > 0) {

@@ -18,24 +18,24 @@ import java.util.stream.IntStream;
 
 /**
  * A second factor: the codes of an authenticator app (TOTP, RFC 6238, with SHA-1, 6 digits and 30 seconds, which every app knows), and
- * eight spare codes for when the phone is lost. All are made of one seed, which the app never gets. Pure.
+ * eight spare codes for when the phone is lost. All are derived from one seed, which the app never gets. Pure.
  */
 public record TotpFactor(SealingKey seed) {
     private static final int STEP_SECONDS = 30;
     private static final int SPARES = 8;
 
-    /** By so much the clocks of nodes may differ; a used code is remembered that much longer. */
+    /** A used code is remembered for this long, since the nodes' clocks may differ. */
     private static final Duration CLOCKS = Duration.ofMinutes(10);
 
-    /** A right code: the mark that uses it up, and for how long that counts. */
+    /** An accepted code: the mark that records its use, and when that mark expires. */
     record Use(String mark, Instant until) {}
 
-    /** What is typed into an app that cannot scan. */
+    /** Returns the Base32 secret, for entering into an authenticator app by hand. */
     public String secret() {
         return BaseEncoding.base32().encode(bytes("app", 20));
     }
 
-    /** What an app scans. */
+    /** Returns the {@code otpauth} URI for the QR code. */
     public String uri(String cluster, String name) {
         String issuer =
                 URLEncoder.encode("Holdfast " + cluster, StandardCharsets.UTF_8)
@@ -62,7 +62,7 @@ public record TotpFactor(SealingKey seed) {
                 .toList();
     }
 
-    /** Judges what was typed: the app's code of now, or of one step before or after; or a spare code. */
+    /** Accepts the app's code for the current, previous or next time step, or a spare code. */
     Optional<Use> judge(String typed, Instant now) {
         for (int off = -1; off <= 1; off++) {
             long step = now.getEpochSecond() / STEP_SECONDS + off;
@@ -80,7 +80,7 @@ public record TotpFactor(SealingKey seed) {
         return seed.mark("used spare " + spare);
     }
 
-    /** RFC 4226, section 5.3. */
+    /** Computes a code as in RFC 4226, section 5.3. */
     static String code(byte[] secret, long step) {
         byte[] mac =
                 Hashing.hmacSha1(secret)

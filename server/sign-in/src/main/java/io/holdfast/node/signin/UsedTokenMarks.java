@@ -7,28 +7,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Marks of one account's used-up tokens: ended sessions and entered codes. A mark says nothing, and cannot be guessed.
+ * Marks of one account's used tokens: ended sessions and entered codes. A mark is opaque, and cannot be guessed.
  *
- * @param ends of each mark, the second since 1970 at which it may be forgotten
+ * @param expiryByMark the epoch second after which each mark may be dropped
  */
 public record UsedTokenMarks(Map<String, Long> ends) {
-    /** Nothing is used up. */
     public static final UsedTokenMarks NONE = new UsedTokenMarks(Map.of());
 
-    /** The most that the cluster state keeps of one account. */
+    /** The maximum number of marks per account in the cluster state. */
     public static final int MOST = 500;
 
-    /** The end of the mark of a spare code. */
+    /** The expiry of a spare code's mark. */
     static final Instant NEVER = Instant.ofEpochSecond(99_999_999_999L);
 
     private static final Pattern ONE = Pattern.compile("([\\w-]{22}):(\\d{1,11})");
 
-    /** Copies the map. */
     public UsedTokenMarks {
         ends = Map.copyOf(ends);
     }
 
-    /** Reads {@link #print}; what is no mark is passed over. */
+    /** Parses the output of {@link #print}, skipping malformed entries. */
     public static UsedTokenMarks parse(String text) {
         return new UsedTokenMarks(
                 ONE.matcher(text)
@@ -40,7 +38,7 @@ public record UsedTokenMarks(Map<String, Long> ends) {
                                         Math::max)));
     }
 
-    /** {@code MARK:END MARK:END}, sorted. */
+    /** Formats the marks as {@code MARK:EXPIRY MARK:EXPIRY}, sorted. */
     public String print() {
         return ends.entrySet().stream()
                 .map(e -> e.getKey() + ":" + e.getValue())
@@ -48,14 +46,13 @@ public record UsedTokenMarks(Map<String, Long> ends) {
                 .collect(Collectors.joining(" "));
     }
 
-    /** These and others. No mark's time gets shorter. */
+    /** Returns the union of both sets, with the later expiry of each mark. */
     public UsedTokenMarks and(UsedTokenMarks others) {
         Map<String, Long> all = new HashMap<>(ends);
         others.ends.forEach((mark, end) -> all.merge(mark, end, Math::max));
         return new UsedTokenMarks(all);
     }
 
-    /** Those that still count at a time. */
     public UsedTokenMarks at(Instant now) {
         return those((_, end) -> end >= now.getEpochSecond());
     }

@@ -27,7 +27,7 @@ public final class UserSession {
     private final String csrf;
     private final Rights rights;
 
-    /** The JDK ends it once this session is forgotten, and no call runs. */
+    /** The JDK closes this client once the session is unreachable and no call is running. */
     private @Nullable HttpClient pool;
 
     UserSession(
@@ -47,37 +47,33 @@ public final class UserSession {
         this.rights = CertifiedRights.orNone(tls.chain().getFirst());
     }
 
-    /** The account's name. */
     public String name() {
         return account.name();
     }
 
-    /** What its certificate allows. */
     public Rights rights() {
         return rights;
     }
 
-    /** What has opened it. */
     public AccountView.Way way() {
         return account.way();
     }
 
-    /** When it ends by itself. */
     public Instant until() {
         return until;
     }
 
-    /** The {@code context.json} of its operator's folder. */
+    /** Returns the {@code context.json} in the session's in-memory operator folder. */
     public Path context() {
         return context;
     }
 
-    /** What its forms carry; the same at every node. */
+    /** Returns the token that the session's forms carry; the same at every node. */
     public String csrf() {
         return csrf;
     }
 
-    /** Asks a node with this account's certificate, and signs with its key. */
+    /** Returns a client that presents this account's certificate and signs with its key. */
     public synchronized RestClient client(Endpoint rest) {
         if (pool == null) {
             pool = TlsIdentity.pool(tls);
