@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param home the checkout, built
  */
 public record AotCaches(Path home) {
-    /** What has a cache: a process that is started often and lives long. */
+    /** The programs that have an AOT cache. */
     public enum Program {
         SERVER,
         AGENT;
@@ -30,7 +30,7 @@ public record AotCaches(Path home) {
         }
     }
 
-    /** Of the checkout that property {@code holdfast.home} names, if it is built. */
+    /** Returns the caches of the checkout in the property {@code holdfast.home}; empty if it is not built. */
     public static Optional<AotCaches> here() {
         String home = System.getProperty("holdfast.home", "");
         if (home.isBlank()) {
@@ -50,17 +50,16 @@ public record AotCaches(Path home) {
         return String.join(":", serverJars().stream().map(Path::toString).toList());
     }
 
-    /** The agent's own jar. */
     Path agentJar() {
         return home.resolve("media-agent/target/holdfast-agent.jar");
     }
 
-    /** Where the cache of a program lies, whether it is there or not. */
+    /** Returns the path of a program's cache, which may not exist. */
     Path cache(Program program) {
         return folder().resolve(program.file());
     }
 
-    /** Options for the JVM of a program: those of its file in {@code ops/jvm}, and a cache that fits. */
+    /** Returns a program's JVM options: its file in {@code ops/jvm}, and its cache if that is up to date. */
     List<String> options(Program program) {
         String file = "@" + home.resolve("ops/jvm").resolve(program.lowerCase() + ".options");
         try {
@@ -68,11 +67,11 @@ public record AotCaches(Path home) {
                     ? List.of(file, "-XX:AOTCache=" + cache(program))
                     : List.of(file);
         } catch (IOException e) {
-            return List.of(file); // a cache is never needed
+            return List.of(file); // the cache is optional
         }
     }
 
-    /** Whether the cache is newer than every jar that it stands for. */
+    /** Whether the cache is newer than all of the program's jars. */
     boolean isFresh(Program program) throws IOException {
         Path cache = cache(program);
         if (!Files.isRegularFile(cache)) {

@@ -52,28 +52,26 @@ public final class AotTraining {
     }
 
     /**
-     * Makes what is missing or does not fit, in a temporary folder that is gone afterwards, also after
-     * Ctrl-C. Others who want the same wait.
+     * Creates missing or outdated caches, in a temporary folder that is removed even after Ctrl-C. Concurrent callers wait.
      *
-     * @param told a line for people, before it begins and when it fails
+     * @param progress receives a message before the training, and if it fails
      */
     public static void prepare(Consumer<String> told) throws InterruptedException {
         prepare(told, AotTraining::trainApart);
     }
 
     /**
-     * The same among the caller's files and processes, for a caller who answers for both. They are
-     * gone afterwards, but for the logs.
+     * Creates missing or outdated caches, using the caller's folder and processes. Only the logs remain afterwards.
      *
-     * @param work where the small cluster lies; a folder that is not there yet
-     * @param processes what ends the small cluster with this JVM, and keeps its logs
-     * @return whether it was needed: then there are new files in the checkout
+     * @param workFolder a folder for the training cluster, which does not exist yet
+     * @param processes stops the training cluster with this JVM, and keeps its logs
+     * @return whether training was needed, in which case the checkout has new files
      */
     public static boolean prepare(Path work, ClusterProcesses processes, Consumer<String> told)
             throws InterruptedException {
         return prepare(
                 line -> {
-                    if (!processes.isEnding()) { // else nobody wants to hear how that looks here
+                    if (!processes.isEnding()) { // errors during shutdown are noise
                         told.accept(line);
                     }
                 },
@@ -188,12 +186,12 @@ public final class AotTraining {
         return ended.piece();
     }
 
-    /** The command of a program that writes its cache when it ends. */
+    /** Adds the options that make a program write its cache at exit. */
     private List<String> learning(List<String> command, Program program) {
         List<String> learning = new ArrayList<>(command);
         learning.removeIf(option -> option.startsWith("-XX:AOTCache="));
-        // After the program's own options. Objects are kept in a cache only by G1, and taken out by
-        // any.
+        // These must follow the program's own options. Only G1 can write objects to a cache; any
+        // collector can read them.
         learning.addAll(
                 2,
                 List.of(
@@ -203,7 +201,7 @@ public final class AotTraining {
         return learning;
     }
 
-    /** Ends a program as its supervisor would, and keeps what it has learned. */
+    /** Stops a program gracefully, and installs the cache that it wrote. */
     private void keep(String name, Program program) throws IOException, InterruptedException {
         Process process = processes.get(name).process();
         process.destroy();

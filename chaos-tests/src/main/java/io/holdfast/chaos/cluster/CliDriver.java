@@ -46,7 +46,7 @@ public final class CliDriver {
     private static final ObjectMapper JSON =
             JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
-    /** The exit codes of what was done, or shown, and of which more is said. */
+    /** The exit codes of success, with or without warnings. */
     private static final Set<Integer> ANSWERED =
             Set.of(ExitCode.DONE, ExitCode.NEEDS, ExitCode.INCOMPLETE);
 
@@ -60,10 +60,9 @@ public final class CliDriver {
         int run(PrintWriter out, PrintWriter err, String... args);
     }
 
-    /** What a command answered. */
     public record Result(int exit, String out, String err) {}
 
-    /** A command that did not do what it was asked for. */
+    /** Thrown when a command fails. */
     public static final class CommandFailed extends Exception {
         private final int exit;
 
@@ -88,9 +87,9 @@ public final class CliDriver {
     }
 
     /**
-     * Commands to one cluster.
+     * Creates a driver for one cluster.
      *
-     * @param cluster the folder that {@code init} makes; the operator's context lies in it
+     * @param clusterFolder the folder that {@code init} creates, which contains the operator's context
      */
     public CliDriver(Holdfast holdfast, Consumer<String> shown, Path cluster) {
         this(holdfast, shown, cluster, cluster.resolve("operator").resolve("context.json"));
@@ -103,7 +102,7 @@ public final class CliDriver {
         this.cluster = cluster;
     }
 
-    /** Makes the cluster's files. */
+    /** Runs {@code init}, which creates the cluster's files. */
     public void init(String profile, Path passphraseFile, String... more) throws CommandFailed {
         shown(
                 with(
@@ -120,13 +119,13 @@ public final class CliDriver {
                         more));
     }
 
-    /** Gives the store of a node a bucket: {@code place} is its location, and the options that lead there. */
+    /** Attaches a bucket to a node's store. {@code bucketArgs} are the bucket's location and connection options. */
     public void attach(String node, List<String> place, String... more) throws CommandFailed {
         String config = new ProgramCommandLines(cluster).serverConfig(node).toString();
         shown(with(with(storage("attach", place), "--config", config), more));
     }
 
-    /** Makes a store's folder of a bucket. */
+    /** Rebuilds a store folder from a bucket. */
     public void fetch(List<String> place, Path folder) throws CommandFailed {
         shown(with(storage("fetch", place), "--to", folder.toString()));
     }
@@ -135,30 +134,30 @@ public final class CliDriver {
         return with(new String[] {"storage", command}, place.toArray(String[]::new));
     }
 
-    /** A new client, and its agents' folders. */
+    /** Adds a client, and creates its agents' folders. */
     public void addClient(String name, Path source, String... more) throws CommandFailed {
         shown(with(new String[] {"client", "add", name, "--source", source.toString()}, more));
     }
 
-    /** The cluster as the best informed node sees it. */
+    /** Returns the status from the most up-to-date node. */
     public StatusView status() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "status");
     }
 
-    /** A backup, from its start to its end at the site where it is made. */
+    /** Runs a backup, and waits until it is complete at the active site. */
     public JobView backup(String client, boolean full) throws CommandFailed {
         return full
                 ? shown(new TypeReference<>() {}, "backup", client, "--full", "--wait-for", "local")
                 : shown(new TypeReference<>() {}, "backup", client, "--wait-for", "local");
     }
 
-    /** A backup that goes on by itself. */
+    /** Starts a backup without waiting for it. */
     public JobView startBackup(String client, String... more) throws CommandFailed {
         return shown(
                 new TypeReference<>() {}, with(new String[] {"backup", client, "--no-wait"}, more));
     }
 
-    /** A restore that goes on by itself. */
+    /** Starts a restore without waiting for it. */
     public JobView startRestore(UUID piece, String client, Path target, String... more)
             throws CommandFailed {
         return shown(
@@ -176,52 +175,46 @@ public final class CliDriver {
                         more));
     }
 
-    /** One job. */
     public JobView job(UUID job) throws CommandFailed {
         return quiet(new TypeReference<>() {}, "jobs", job.toString());
     }
 
-    /** The newest jobs. */
     public List<JobView> jobs() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "jobs");
     }
 
-    /** All data pieces. */
     public List<PieceView> pieces() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "pieces");
     }
 
-    /** The disaster's command. */
     public FailoverView failover() throws CommandFailed {
         return shown(new TypeReference<>() {}, "failover", "--yes");
     }
 
-    /** What was acknowledged and is not known here. */
+    /** Returns the acknowledged work that may not have reached this site before a failover. */
     public LossLedgerView lossLedger() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "loss-ledger");
     }
 
-    /** What became of a site that returned. */
     public ReconcileView reconcile() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "reconcile");
     }
 
-    /** The operator has looked at what the returned site had changed. */
     public ReconcileView signReconcile() throws CommandFailed {
         return saved(new TypeReference<>() {}, "reconcile", "sign", "--yes");
     }
 
-    /** Makes everything here too that the returned site had added. */
+    /** Applies all additions that only the returned site had. */
     public List<ReconcileView.Setting> applyAdditive() throws CommandFailed {
         return saved(new TypeReference<>() {}, "reconcile", "apply", "--additive");
     }
 
-    /** Makes one change of the returned site here too. */
+    /** Applies one change that only the returned site had. */
     public List<ReconcileView.Setting> apply(String item) throws CommandFailed {
         return saved(new TypeReference<>() {}, "reconcile", "apply", item);
     }
 
-    /** What a failover would do, also where it would be refused. */
+    /** Returns the result of {@code failover --dry-run}, even if the failover would be refused. */
     public PreflightView preflight() throws CommandFailed {
         String[] command = {"failover", "--dry-run", "--json"};
         Result said = say(command);
@@ -237,12 +230,11 @@ public final class CliDriver {
         shown("replication", "add", local, remote, "--replace");
     }
 
-    /** The Replication rows. */
     public List<ResourceView> replication() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "replication", "list");
     }
 
-    /** A storage node at the local site, with its folder. */
+    /** Adds a storage node at the local site, and creates its folder. */
     public void addStorageNode(String node, String host, Path passphraseFile) throws CommandFailed {
         shown(
                 "node",
@@ -257,17 +249,16 @@ public final class CliDriver {
                 passphraseFile.toString());
     }
 
-    /** Who is to keep the backups of the device that {@code init} has made. */
+    /** Sets the nodes that store the backups of the default device. */
     public void setStorages(List<String> nodes) throws CommandFailed {
         shown("device", "set", "backup-media", "--storages", String.join(",", nodes), "--yes");
     }
 
     /** A pool, as {@code storage pool} shows it. */
     public record Pool(String state, List<Member> members) {
-        /** One of its storages. */
         public record Member(String node, int partitions, long bytes) {}
 
-        /** Whether it has these members, and each of them its share. */
+        /** Whether the pool has exactly these members, and is not rebalancing. */
         public boolean isSteadyWith(Set<String> nodes) {
             return state.equals("steady")
                     && members.stream().map(Member::node).collect(Collectors.toSet()).equals(nodes);
@@ -279,30 +270,28 @@ public final class CliDriver {
         return quiet(new TypeReference<>() {}, "storage", "pool");
     }
 
-    /** The storages, and what they lack. */
+    /** Lists the storage services. */
     public List<StorageView> storages() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "storage", "list");
     }
 
-    /** The other site's store takes the place of a lost one. */
+    /** Redirects a lost storage's jobs to the other site's store. */
     public StorageView storageFailover(String storage, String... more) throws CommandFailed {
         return saved(
                 new TypeReference<>() {},
                 with(new String[] {"storage", "failover", storage, "--yes"}, more));
     }
 
-    /** A healed storage takes over again. */
+    /** Returns jobs to a repaired storage. */
     public StorageView storageFailback(String storage) throws CommandFailed {
         return saved(new TypeReference<>() {}, "storage", "failback", storage);
     }
 
-    /** Data pieces expire by name. */
     public List<ExpiryView> expire(UUID... pieces) throws CommandFailed {
         String[] names = Arrays.stream(pieces).map(UUID::toString).toArray(String[]::new);
         return saved(new TypeReference<>() {}, with(new String[] {"expire", "--yes"}, names));
     }
 
-    /** A legal hold on a piece. */
     public HoldView hold(UUID piece) throws CommandFailed {
         return saved(
                 new TypeReference<>() {},
@@ -314,12 +303,10 @@ public final class CliDriver {
                 "case 4711");
     }
 
-    /** The end of a hold. */
     public HoldView release(UUID hold) throws CommandFailed {
         return saved(new TypeReference<>() {}, "hold", "release", hold.toString(), "--yes");
     }
 
-    /** What retention says. */
     public RetentionView retention() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "retention", "show");
     }
@@ -343,7 +330,7 @@ public final class CliDriver {
                 "--yes");
     }
 
-    /** A failover in a sandbox beside production, as its report has it. */
+    /** Runs a DR rehearsal, and returns its report. */
     public RehearsalView rehearse() throws CommandFailed {
         return shown(new TypeReference<>() {}, "rehearse");
     }
@@ -353,32 +340,28 @@ public final class CliDriver {
         return quiet(new TypeReference<>() {}, "rehearse", "list");
     }
 
-    /** One report. */
     public RehearsalView rehearsal(UUID report) throws CommandFailed {
         return quiet(new TypeReference<>() {}, "rehearse", "show", report.toString());
     }
 
-    /** How the collection stands. */
     public GcView gcStatus() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "gc", "status");
     }
 
-    /** Collects now. */
     public GcView gc() throws CommandFailed {
         return shown(new TypeReference<>() {}, "gc");
     }
 
-    /** Why every byte stays or goes. */
+    /** Returns the result of {@code gc --dry-run}. */
     public GcPlanView gcPlan() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "gc", "--dry-run");
     }
 
-    /** The other site is lost for good. */
+    /** Declares a site permanently lost. */
     public GcView abandon(String site) throws CommandFailed {
         return saved(new TypeReference<>() {}, "site", "abandon", site, "--yes");
     }
 
-    /** The way home. */
     public SwitchoverView switchover(String to, String... more) throws CommandFailed {
         return shown(
                 new TypeReference<>() {},
@@ -396,13 +379,13 @@ public final class CliDriver {
         return quiet(type, args);
     }
 
-    /** The result of a write, which comes with how safe it is; a list, when nothing was written. */
+    /** Runs a write command, and unwraps its {@code result}. A command that wrote nothing prints a plain list instead. */
     private <T> T saved(TypeReference<T> type, String... args) throws CommandFailed {
         JsonNode said = shown(new TypeReference<>() {}, args);
         return JSON.convertValue(said.has("result") ? said.get("result") : said, type);
     }
 
-    /** Any command that must succeed, shown as it is typed. */
+    /** Echoes and runs a command that must succeed. */
     public void shown(String... args) throws CommandFailed {
         shown.accept(line(args));
         run(args);
@@ -427,7 +410,7 @@ public final class CliDriver {
         return said.out();
     }
 
-    /** Any command of this operator, whatever comes of it. */
+    /** Runs a command as this operator, and returns its result whatever the exit code. */
     public Result say(String... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
@@ -443,14 +426,14 @@ public final class CliDriver {
         return new Result(exit, out.toString(), err.toString());
     }
 
-    /** These ask no cluster. */
+    /** Whether the command works on a bucket directly, and so takes no {@code --context}. */
     private static boolean isAtBucket(List<String> words) {
         return words.size() > 1
                 && words.getFirst().equals("storage")
                 && Set.of("attach", "fetch").contains(words.get(1));
     }
 
-    /** The same commands from an operator whose context names these nodes only. */
+    /** Returns a driver whose context lists only these nodes. */
     public CliDriver asking(String... nodes) throws IOException {
         ObjectNode narrow = (ObjectNode) JSON.readTree(Files.readString(context));
         ((ArrayNode) narrow.get("nodes"))
@@ -460,7 +443,7 @@ public final class CliDriver {
         return new CliDriver(holdfast, shown, cluster, file);
     }
 
-    /** The same commands, asked of the witness alone; no operator's context lists it. */
+    /** Returns a driver that contacts only the witness, which no operator's context lists. */
     public CliDriver askingWitness() throws IOException {
         ObjectNode narrow = (ObjectNode) JSON.readTree(Files.readString(context));
         narrow.putArray("nodes")
@@ -473,17 +456,16 @@ public final class CliDriver {
         return new CliDriver(holdfast, shown, cluster, file);
     }
 
-    /** The same commands, run elsewhere. */
+    /** Returns a driver for the same cluster that runs its commands through {@code other}. */
     public CliDriver from(Holdfast other) {
         return new CliDriver(other, shown, cluster, context);
     }
 
-    /** The operator's context. */
     public Path context() {
         return context;
     }
 
-    /** The line that a person would type, with the context in the environment. */
+    /** Returns the command line as a user would type it, without {@code --context}. */
     private static String line(String... args) {
         StringBuilder line = new StringBuilder("holdfast");
         for (String arg : args) {
@@ -492,7 +474,6 @@ public final class CliDriver {
         return line.toString();
     }
 
-    /** One word as a shell reads it. */
     public static String quoted(String word) {
         boolean plain = word.matches("[A-Za-z0-9_./:=,@%+-]+");
         return plain ? word : "'" + word.replace("'", "'\\''") + "'";

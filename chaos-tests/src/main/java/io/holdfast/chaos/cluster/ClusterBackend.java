@@ -26,55 +26,43 @@ public interface ClusterBackend extends AutoCloseable {
      * @param program command line
      */
     record Machine(String name, List<String> addresses, Path disk, List<String> program) {
-        /** Copies the lists. */
         public Machine {
             addresses = List.copyOf(addresses);
             program = List.copyOf(program);
         }
     }
 
-    /**
-     * A program that ended by itself.
-     *
-     * @param exit its exit code
-     * @param log what it wrote until then
-     */
+    /** An unrequested exit of a program. */
     record ProgramExit(int exit, Path log) {}
 
-    /** A new machine on the network, its program not started. */
+    /** Adds a machine to the network, without starting its program. */
     void add(Machine machine) throws IOException;
 
-    /**
-     * Puts a machine's disk on a file system of this size, with what lies there now. Before its
-     * start.
-     */
+    /** Moves a machine's disk, with its content, to a file system of this size. Call before the machine starts. */
     void limitDisk(String machine, long bytes) throws IOException, FaultUnavailable;
 
-    /** Lets {@link #clock} work on a machine. Before its start. */
+    /** Enables {@link #shiftClock} for a machine. Call before the machine starts. */
     void ownClock(String machine) throws IOException, FaultUnavailable;
 
     /** Starts programs. From now on they are supervised. */
     void start(Collection<String> machines) throws IOException;
 
-    /**
-     * Starts another program on a machine than its own, and supervises it the same way. The next {@link
-     * #start} brings its own back.
-     */
+    /** Starts and supervises a different program on a machine. The next {@link #start} runs the machine's own again. */
     void startInstead(String machine, List<String> program) throws IOException;
 
     /** SIGKILL to all of these at once; they are down when this returns, and stay down. */
     void kill(Collection<String> machines) throws IOException, InterruptedException;
 
-    /** SIGSTOP: the programs stand still, their connections stay open. */
+    /** Sends SIGSTOP to the programs. Their connections stay open. */
     void pause(Collection<String> machines) throws IOException;
 
-    /** SIGCONT. */
+    /** Sends SIGCONT to the programs. */
     void resume(Collection<String> machines) throws IOException;
 
-    /** What {@code from} sends does not arrive at {@code to} any more; the other way does. */
+    /** Drops the packets from {@code from} to {@code to}, in that direction only. */
     void cut(String from, String to) throws IOException;
 
-    /** No packet passes between the two groups any more. Within each, everything does. */
+    /** Drops all packets between the two groups. Traffic within each group is unaffected. */
     default void partition(Collection<String> some, Collection<String> others) throws IOException {
         for (String one : some) {
             for (String other : others) {
@@ -84,38 +72,39 @@ public interface ClusterBackend extends AutoCloseable {
         }
     }
 
-    /**
-     * Every packet between the two groups arrives so much later, in both directions, as over a long
-     * line; bandwidth is as before. Within each group, and at the desk, nothing changes.
-     */
+    /** Delays every packet between the two groups, in both directions. Bandwidth and all other traffic are unaffected. */
     void delay(Collection<String> left, Collection<String> right, Duration oneWay)
             throws IOException, FaultUnavailable;
 
-    /** All links work again, and are fast. @return how many packets were dropped since the last time */
+    /**
+     * Removes all cuts and delays.
+     *
+     * @return how many packets were dropped since the previous call
+     */
     long heal() throws IOException;
 
-    /** Fills a limited disk but for some bytes. */
+    /** Fills a size-limited disk until only {@code freeBytes} remain. */
     void fill(String machine, long leave) throws IOException;
 
-    /** Takes away what {@link #fill} has put there. */
+    /** Frees the space that {@link #fillDisk} has taken. */
     void free(String machine) throws IOException;
 
     /** Deletes everything on a machine's disk, as if it were a new one. */
     void wipe(String machine) throws IOException;
 
-    /** Sets a machine's wall clock this far ahead, or back; monotonic time goes on as before. */
+    /** Shifts a machine's wall clock by this offset. Monotonic time is unaffected. */
     void clock(String machine, Duration ahead) throws IOException;
 
-    /** Whether the program runs, if only just started. */
+    /** Whether the program's process is running; it may not be ready yet. */
     boolean isAlive(String machine);
 
-    /** How often and how a program has ended by itself, oldest first. */
+    /** Returns the program's unrequested exits, oldest first. */
     List<ProgramExit> endings(String machine);
 
-    /** A program at the operator's desk, which reaches every machine whatever is cut. */
+    /** Starts a command on the operator's host, which reaches every machine despite any cut. */
     Process atDesk(List<String> command) throws IOException;
 
-    /** A program on a machine, beside its own: what it can reach, this one can. Not supervised. */
+    /** Starts an unsupervised command in a machine's network. */
     Process beside(String machine, List<String> command) throws IOException;
 
     /** The last lines of a program's newest log. */
@@ -124,7 +113,7 @@ public interface ClusterBackend extends AutoCloseable {
     /** The newest log of a program; empty before its first start. */
     Optional<Path> log(String machine);
 
-    /** Ends all programs and takes the machines away. */
+    /** Stops all programs and removes the machines. */
     @Override
     void close() throws IOException;
 }

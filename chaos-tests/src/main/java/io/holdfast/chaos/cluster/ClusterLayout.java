@@ -24,7 +24,7 @@ public record ClusterLayout(
     /** The backup media of the local storage: a second address of the first local server. */
     private static final String DEVICE = "10.10.11.45";
 
-    /** The one of this name. */
+    /** Returns the layout of the named profile. */
     public static ClusterLayout of(String name) {
         return switch (name) {
             case "p2-small" -> of(name, 1, false);
@@ -52,7 +52,7 @@ public record ClusterLayout(
         return groups().stream().flatMap(List::stream).toList();
     }
 
-    /** The servers of each place. */
+    /** Returns the servers grouped by site. */
     public List<List<String>> groups() {
         return Stream.of(local, dr, witness).filter(group -> !group.isEmpty()).toList();
     }
@@ -69,7 +69,7 @@ public record ClusterLayout(
         return i == 0 ? List.of(LOCAL_HOSTS.get(i), DEVICE) : List.of(LOCAL_HOSTS.get(i));
     }
 
-    /** What {@code init} must be told to use these addresses. */
+    /** Returns the {@code init} options that select these addresses. */
     public String[] hosts() {
         List<String> options =
                 new ArrayList<>(

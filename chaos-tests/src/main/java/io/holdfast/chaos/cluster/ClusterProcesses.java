@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * #release released}. Thread-safe.
  */
 public final class ClusterProcesses implements AutoCloseable {
-    /** Also covers the orderly stop of a program that a test runs in its own JVM. */
+    /** Long enough also for the graceful stop of a program that a test runs in its own JVM. */
     private static final long END_SECONDS = 60;
 
     private final Path logs;
@@ -27,14 +27,12 @@ public final class ClusterProcesses implements AutoCloseable {
     private boolean released;
     private volatile boolean ending;
 
-    /** One process. */
     public record Running(String name, Process process, Path log) {}
 
     /**
-     * No process yet.
+     * Creates an empty set of processes.
      *
-     * @param logs folder for the log files
-     * @param atInterrupt notified when the JVM ends while processes run, after they were killed
+     * @param onShutdown called if the JVM exits while processes run, after they were killed
      */
     public ClusterProcesses(Path logs, Runnable atInterrupt) throws IOException {
         this.logs = Files.createDirectories(logs);
@@ -48,7 +46,7 @@ public final class ClusterProcesses implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
-    /** What the hook does. The flag goes first: a start that waits for the monitor must see it. */
+    /** Kills all processes at JVM shutdown. Sets the flag first, so that a start that is waiting for the lock sees it. */
     void end() {
         ending = true;
         killAll();
@@ -57,14 +55,14 @@ public final class ClusterProcesses implements AutoCloseable {
     /**
      * Starts a process. Its output goes to {@code NAME.log}, then {@code NAME-2.log}, ...
      *
-     * @throws IOException also when this JVM is ending: nobody would be left to end the process
+     * @throws IOException also if this JVM is shutting down, since the process would be orphaned
      */
     public Running start(String name, List<String> command, Path folder) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.directory(folder.toFile());
         builder.redirectErrorStream(true);
         builder.redirectInput(new File("/dev/null"));
-        // A locale that knows every file name, whatever the user's is.
+        // A UTF-8 locale, so that every file name can be represented.
         builder.environment().putIfAbsent("LC_ALL", "C.UTF-8");
         return start(name, log -> builder.redirectOutput(log.toFile()).start());
     }
@@ -74,7 +72,7 @@ public final class ClusterProcesses implements AutoCloseable {
         Process start(Path log) throws IOException;
     }
 
-    /** Starts a process that has no command line. */
+    /** Starts a process through a custom starter instead of a command line. */
     public synchronized Running start(String name, Starter starter) throws IOException {
         if (ending) {
             throw new IOException("Refused to start " + name + ": everything is being ended");
@@ -92,7 +90,6 @@ public final class ClusterProcesses implements AutoCloseable {
         return started;
     }
 
-    /** The process of this name. */
     public synchronized Running get(String name) {
         Running process = running.get(name);
         if (process == null) {
@@ -114,7 +111,6 @@ public final class ClusterProcesses implements AutoCloseable {
         return List.copyOf(running.keySet());
     }
 
-    /** Whether this process runs. */
     public boolean isAlive(String name) {
         return get(name).process().isAlive();
     }
@@ -137,7 +133,7 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** SIGKILL to those of these that were started, and no word of them any more but their logs. */
+    /** Kills those of the named processes that were started, and forgets them. Their logs remain. */
     public void discard(List<String> names) throws IOException, InterruptedException {
         List<String> started = names().stream().filter(names::contains).toList();
         kill(started);
@@ -146,14 +142,14 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** SIGSTOP. */
+    /** Sends SIGSTOP to the processes. */
     public void pause(List<String> names) throws IOException {
         for (String name : names) {
             ProcessSignals.pause(get(name).process().pid());
         }
     }
 
-    /** SIGCONT. */
+    /** Sends SIGCONT to the processes. */
     public void resume(List<String> names) throws IOException {
         for (String name : names) {
             ProcessSignals.resume(get(name).process().pid());
@@ -187,12 +183,11 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** The folder of the log files. */
     public Path logs() {
         return logs;
     }
 
-    /** Whether this JVM is ending: then the hook has the last word. */
+    /** Whether this JVM is shutting down, in which case the shutdown hook kills the processes. */
     public boolean isEnding() {
         return ending;
     }
@@ -203,7 +198,7 @@ public final class ClusterProcesses implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException endingAlready) {
-            // Then the hook runs and kills them: the user asked for the end after all.
+            // The JVM is already shutting down, so the hook kills the processes after all.
         }
     }
 

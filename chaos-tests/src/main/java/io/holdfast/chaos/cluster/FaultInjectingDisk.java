@@ -16,12 +16,11 @@ public final class FaultInjectingDisk implements AutoCloseable {
     private final Path folder;
     private volatile @Nullable FillableDisk small;
 
-    /** A disk that is this folder. */
     public FaultInjectingDisk(Path folder) {
         this.folder = folder;
     }
 
-    /** Puts it on a file system of this size, with what lies there now. */
+    /** Moves the folder, with its content, to a file system of this size. */
     public synchronized void limit(long bytes) throws IOException, FaultUnavailable {
         Path before = folder.resolveSibling(folder.getFileName() + ".before");
         Files.createDirectories(folder);
@@ -46,7 +45,7 @@ public final class FaultInjectingDisk implements AutoCloseable {
         return small;
     }
 
-    /** Deletes everything in it. */
+    /** Deletes everything in the folder. */
     public synchronized void wipe() throws IOException {
         Files.walkFileTree(
                 folder,

@@ -26,7 +26,7 @@ public final class NamespaceBackend implements ClusterBackend {
     private final List<Process> guests = new ArrayList<>();
     private boolean closed;
 
-    /** A machine and what is wanted of it. */
+    /** A machine and its supervision state. */
     private static final class Host {
         final Machine machine;
         final List<ProgramExit> endings = new ArrayList<>();
@@ -54,22 +54,21 @@ public final class NamespaceBackend implements ClusterBackend {
     }
 
     /**
-     * A network without machines.
+     * Creates a network without machines.
      *
-     * @param work folder for logs and the like
-     * @throws FaultUnavailable where this cannot be done, with the reason
+     * @param workFolder the folder for logs and other files
+     * @throws FaultUnavailable if this host cannot create one
      */
     public static NamespaceBackend create(Path work) throws IOException, FaultUnavailable {
         return new NamespaceBackend(VirtualNetwork.create(), work, () -> {});
     }
 
     /**
-     * A network without machines that this process is on, at the operator's desk.
+     * Creates a network without machines, with this process as the operator's host.
      *
-     * @param work folder for logs and the like
-     * @param atInterrupt notified when the JVM ends while this is open, after all was taken away
-     * @throws FaultUnavailable where this cannot be done, with the reason; also where this process was
-     *     not started in a network namespace of its own
+     * @param workFolder the folder for logs and other files
+     * @param onShutdown called after cleanup if the JVM exits while the backend is open
+     * @throws FaultUnavailable if this host cannot create one, or this process is not in a network namespace of its own
      */
     public static NamespaceBackend createHere(Path work, Runnable atInterrupt)
             throws IOException, FaultUnavailable {
@@ -124,7 +123,7 @@ public final class NamespaceBackend implements ClusterBackend {
                 .start(() -> supervise(host, program, running));
     }
 
-    /** What a supervisor does when a program ends that should run. */
+    /** Waits for the program to exit, and restarts it if it should still run. */
     private void supervise(Host host, List<String> program, ClusterProcesses.Running running) {
         try {
             int exit = running.process().waitFor();

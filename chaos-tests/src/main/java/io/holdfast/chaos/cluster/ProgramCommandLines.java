@@ -18,11 +18,7 @@ public final class ProgramCommandLines {
     private final String classPath;
     private final Optional<AotCaches> built;
 
-    /**
-     * The programs of what {@code init} has laid out.
-     *
-     * @param cluster the folder that {@code init} made
-     */
+    /** @param clusterFolder the folder that {@code init} created */
     public ProgramCommandLines(Path cluster) {
         this.cluster = cluster;
         this.java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -30,16 +26,11 @@ public final class ProgramCommandLines {
         this.classPath = System.getProperty("java.class.path");
     }
 
-    /** The folder of the cluster. */
     public Path cluster() {
         return cluster;
     }
 
-    /**
-     * The command line of a server.
-     *
-     * @param more further options of its JVM
-     */
+    /** Returns the command line of a server. */
     public List<String> server(String node, String... more) {
         List<String> command = begin(AotCaches.Program.SERVER);
         command.addAll(List.of(more));
@@ -66,15 +57,15 @@ public final class ProgramCommandLines {
         return command;
     }
 
-    /** The command line of a class of this JVM that runs thousands of agents: with an agent's options, but for the heap. */
+    /** Returns the command line of a main class that runs thousands of agents: an agent's JVM options, with a larger heap. */
     public List<String> manyAgents(Class<?> main, int heapGigabytes) {
         List<String> command = begin(AotCaches.Program.AGENT);
         command.removeIf(option -> option.startsWith("-XX:AOTCache="));
         command.addAll(
                 List.of(
                         "-Xmx" + heapGigabytes + "g",
-                        // Growing takes full collections, which stop all agents for longer than
-                        // their peers wait.
+                        // Growing the heap takes full collections, which pause all agents beyond
+                        // their peers' timeouts.
                         "-Xms" + heapGigabytes + "g",
                         "-XX:MaxNewSize=512m",
                         "-cp",
@@ -85,7 +76,7 @@ public final class ProgramCommandLines {
         return command;
     }
 
-    /** The command line of a portal: by the script, which alone knows where its jar is. */
+    /** Returns the command line of a portal. It uses the {@code holdfast} script, which locates the portal's jar. */
     List<String> portal(Path config, String options) {
         return List.of(
                 "env",
@@ -103,12 +94,13 @@ public final class ProgramCommandLines {
     private List<String> begin(AotCaches.Program program) {
         List<String> command = new ArrayList<>(List.of(java));
         command.addAll(built.map(made -> made.options(program)).orElseGet(() -> plain(program)));
-        // Native libraries are unpacked there, and stay when the process is killed.
+        // Native libraries are unpacked into the temporary folder, and a killed process leaves them
+        // behind.
         command.add("-Djava.io.tmpdir=" + cluster);
         return command;
     }
 
-    /** Where there is no build to read the options from: no more heap than those allow. */
+    /** Returns the JVM options to use without a built checkout, with no more heap than the build's options allow. */
     private static List<String> plain(AotCaches.Program program) {
         String heap =
                 switch (program) {
@@ -122,12 +114,10 @@ public final class ProgramCommandLines {
                 "-XX:+ExitOnOutOfMemoryError");
     }
 
-    /** A node's configuration. */
     public Path serverConfig(String node) {
         return cluster.resolve("nodes").resolve(node).resolve("node.yml");
     }
 
-    /** An agent's configuration. */
     public Path agentConfig(String name) {
         return cluster.resolve("agents").resolve(name).resolve("agent.json");
     }

@@ -10,11 +10,7 @@ public class ProgramLauncher {
     private final ClusterProcesses processes;
     private final ProgramCommandLines programs;
 
-    /**
-     * Launches what {@code init} has laid out.
-     *
-     * @param cluster the folder that {@code init} made
-     */
+    /** @param clusterFolder the folder that {@code init} created */
     public ProgramLauncher(ClusterProcesses processes, Path cluster) {
         this.processes = processes;
         this.programs = new ProgramCommandLines(cluster);
@@ -23,8 +19,7 @@ public class ProgramLauncher {
     /**
      * Starts a server.
      *
-     * @param more further words of its command
-     * @return the command as a person would type it, without those
+     * @return the command as a user would type it, without {@code extraArgs}
      */
     public String server(String node, String... more) throws IOException {
         List<String> command = new ArrayList<>(programs.server(node));
@@ -46,20 +41,17 @@ public class ProgramLauncher {
     /**
      * Starts a portal.
      *
-     * @param options of its JVM
-     * @return the command as a person would type it
+     * @return the command as a user would type it
      */
     public String portal(String name, Path config, String options) throws IOException {
         processes.start(name, programs.portal(config, options), programs.cluster());
         return "holdfast portal --config " + config + " &";
     }
 
-    /** The folder of a node's chunk store. */
     public Path store(String node) {
         return programs.data(node).resolve("store");
     }
 
-    /** The command lines that it starts. */
     public ProgramCommandLines programs() {
         return programs;
     }

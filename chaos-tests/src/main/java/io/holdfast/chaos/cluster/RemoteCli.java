@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * is what interrupts a command. One command at a time.
  */
 public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
-    /** As a shell says it of a command ended by SIGKILL. */
+    /** The exit code that a shell reports after SIGKILL. */
     public static final int KILLED = 128 + 9;
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -37,12 +37,12 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
                         new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    /** A desk that every machine can be reached from. */
+    /** Starts the process on the operator's host, which reaches every machine. */
     public static RemoteCli of(ClusterBackend backend) throws IOException {
         return of(backend, System.getProperty("java.class.path"));
     }
 
-    /** The same with the {@code holdfast} command of other jars. It ends with its backend at the latest. */
+    /** Starts the process with the {@code holdfast} command of another class path. It ends with its backend at the latest. */
     public static RemoteCli of(ClusterBackend backend, String classPath) throws IOException {
         return new RemoteCli(
                 backend.atDesk(
@@ -57,7 +57,7 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
                                 RemoteCliMain.class.getName())));
     }
 
-    /** {@inheritDoc} A desk that was killed answers {@link #KILLED}. */
+    /** {@inheritDoc} Returns {@link #KILLED_EXIT_CODE} if the process was killed. */
     @Override
     public synchronized int run(PrintWriter stdout, PrintWriter stderr, String... args) {
         @Nullable String answer;
@@ -80,7 +80,7 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
         }
     }
 
-    /** SIGKILL, whatever command is in progress. */
+    /** Kills the process, and with it any command in progress. */
     public void kill() {
         process.destroyForcibly();
     }

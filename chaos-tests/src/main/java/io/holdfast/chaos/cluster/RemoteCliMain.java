@@ -20,7 +20,6 @@ public final class RemoteCliMain {
 
     private RemoteCliMain() {}
 
-    /** Runs it. */
     public static void main(String[] none) throws IOException {
         PrintStream answers = System.out;
         System.setOut(System.err);

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * File names as bytes. A name on Linux is any bytes but {@code /} and zero; Java shows it as a
- * string that may have lost some of them, its URI form has not.
+ * File names as bytes. A Linux name may hold any byte but {@code /} and zero. Java's string form can lose some; the URI form
+ * cannot.
  */
 final class RawFileNames {
     private RawFileNames() {}
@@ -37,13 +37,13 @@ final class RawFileNames {
         return slash ? java.util.Arrays.copyOf(all, all.length - 1) : all;
     }
 
-    /** What follows the root in {@link #bytes}, printable; {@code .} for the root itself. */
+    /** Returns the printable path relative to the root; {@code .} for the root itself. */
     static String key(byte[] root, byte[] path) {
         int from = root.length == 1 ? 1 : root.length + 1;
         return path.length <= from ? "." : printable(path, from, path.length);
     }
 
-    /** Text that is different for different bytes: UTF-8, with {@code \xHH} for what is not. */
+    /** Decodes bytes as UTF-8, or else with {@code \xHH} escapes. Different bytes give different text. */
     static String printable(byte[] bytes, int from, int to) {
         boolean plain = true;
         for (int i = from; i < to && plain; i++) {

@@ -29,7 +29,7 @@ public final class TreeComparer {
     }
 
     /**
-     * What was found.
+     * The result of a comparison.
      *
      * @param paths how many paths the first tree has
      * @param bytes how many bytes of content it has
@@ -38,19 +38,17 @@ public final class TreeComparer {
      */
     public record Report(
             long paths, long bytes, List<TreeDifference> differences, List<String> notCompared) {
-        /** Copies the lists. */
         public Report {
             differences = List.copyOf(differences);
             notCompared = List.copyOf(notCompared);
         }
 
-        /** True when all that was compared is the same. */
+        /** Whether no difference was found. */
         public boolean same() {
             return differences.isEmpty();
         }
     }
 
-    /** Compares the tree that there should be with the tree that there is. */
     public Report compare(TreeDigest expected, TreeDigest actual) {
         List<TreeDifference> found = new ArrayList<>();
         SortedMap<String, Long> skipped = new TreeMap<>();

@@ -15,25 +15,25 @@ public record TreeDifference(String path, Kind kind, String expected, String act
         MISSING,
         /** In the second tree only. */
         EXTRA,
-        /** A file here, a folder there. */
+        /** Different file types. */
         TYPE,
-        /** Other bytes. */
+        /** Different content. */
         CONTENT,
-        /** Other permission bits. */
+        /** Different permission bits. */
         MODE,
-        /** Another user or group. */
+        /** A different user or group. */
         OWNER,
-        /** Another modification time, to the nanosecond. */
+        /** A different modification time, compared to the nanosecond. */
         MTIME,
-        /** A symbolic link to elsewhere. */
+        /** A different symbolic link target. */
         LINK_TARGET,
-        /** The same file as other paths than before. */
+        /** Hard-linked to different paths. */
         HARD_LINK,
-        /** Other extended attributes. */
+        /** Different extended attributes. */
         XATTR,
-        /** Other flags of {@code chattr}. */
+        /** Different {@code chattr} flags. */
         FLAGS,
-        /** Another device number. */
+        /** A different device number. */
         DEVICE,
         /** Could not be read in one of the trees. */
         UNREAD

@@ -37,12 +37,11 @@ import org.jspecify.annotations.Nullable;
 public record TreeDigest(SortedMap<String, TreeEntry> entries) {
     private static final int BUFFER_BYTES = 1 << 18;
 
-    /** Copies the map. */
     public TreeDigest {
         entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     }
 
-    /** Regular files. */
+    /** Returns the number of regular files. */
     public long files() {
         return entries.values().stream().filter(e -> e.type() == TreeEntry.Type.FILE).count();
     }
@@ -58,7 +57,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
     }
 
     /**
-     * Photographs a tree, with as many threads as there are processors.
+     * Captures a tree, with as many threads as there are processors.
      *
      * @throws IOException when the root cannot be listed; anything below it that cannot be read is
      *     an entry with {@link TreeEntry#unread()}
@@ -74,7 +73,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
         }
     }
 
-    /** One photograph being taken: the walk is one thread, digests are many. */
+    /** One scan of a tree: one thread walks it, and a pool hashes the files. */
     private static final class TreeScan {
         private final Path root;
         private final byte[] rootBytes;
@@ -184,8 +183,8 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                 byte[] utf8 = shown.getBytes(java.nio.charset.StandardCharsets.UTF_8);
                 return RawFileNames.printable(utf8, 0, utf8.length);
             }
-            // Bytes that are no text: only the URI form still has them all. A relative target is
-            // made absolute against a folder whose name is known.
+            // The target is not valid text, and only its URI form keeps all bytes. That needs an
+            // absolute path, so a relative target is resolved against "/".
             byte[] absolute = RawFileNames.bytes(Path.of("/").resolve(target));
             int from = target.isAbsolute() ? 0 : 1;
             return RawFileNames.printable(absolute, from, absolute.length);

@@ -38,28 +38,18 @@ public record TreeEntry(
         int flags,
         SortedMap<String, String> attributes,
         Optional<String> unread) {
-    /** Copies the map. */
     public TreeEntry {
         attributes = Collections.unmodifiableSortedMap(new TreeMap<>(attributes));
     }
 
-    /** What a path is. */
     public enum Type {
-        /** A regular file. */
         FILE,
-        /** A folder. */
         DIRECTORY,
-        /** A symbolic link. */
         SYMLINK,
-        /** A named pipe. */
         FIFO,
-        /** A socket. */
         SOCKET,
-        /** A block device. */
         BLOCK_DEVICE,
-        /** A character device. */
         CHARACTER_DEVICE,
-        /** Anything else. */
         OTHER;
 
         /** The type in a Unix mode. */
@@ -77,7 +67,7 @@ public record TreeEntry(
         }
     }
 
-    /** The same path, known to be the same file as {@code first}. */
+    /** Returns a copy that is marked as a hard link to {@code first}. */
     TreeEntry linkedWith(String first) {
         return new TreeEntry(
                 type,
@@ -95,7 +85,6 @@ public record TreeEntry(
                 unread);
     }
 
-    /** Attributes as they are kept here. */
     static SortedMap<String, String> hex(SortedMap<String, byte[]> raw) {
         SortedMap<String, String> hex = new TreeMap<>();
         raw.forEach((name, value) -> hex.put(name, HexFormat.of().formatHex(value)));

@@ -76,7 +76,7 @@ final class XattrReader {
             int start = 0;
             for (int i = 0; i < names.length; i++) {
                 if (names[i] == 0) {
-                    // A byte a char: names need not be text.
+                    // One char per byte, since names need not be valid text.
                     String name = new String(names, start, i - start, StandardCharsets.ISO_8859_1);
                     start = i + 1;
                     MemorySegment key = arena.allocateFrom(name, StandardCharsets.ISO_8859_1);
@@ -87,7 +87,7 @@ final class XattrReader {
         }
     }
 
-    /** Calls with a growing buffer; the list of names when {@code name} is NULL. */
+    /** Reads an attribute's value, or the list of names if {@code name} is NULL, enlarging the buffer as needed. */
     private static byte[] grow(
             Arena arena, MemorySegment state, MemorySegment file, MemorySegment name)
             throws IOException {

@@ -92,7 +92,7 @@ final class DrillCommand implements Callable<Integer> {
                     "A pool of this many storages at the local site: one is killed in the middle of a backup, and a new one is added. Default: 1, no pool.")
     int storages = 1;
 
-    /** The nodes whose stores are in a bucket: the first of a site has its storage. */
+    /** Returns the nodes whose stores are in a bucket. A site's first node runs its storage. */
     private List<String> inBucket(DrillTopology topology) {
         List<String> nodes = new ArrayList<>();
         if (isS3(localStorage)) {
@@ -153,15 +153,15 @@ final class DrillCommand implements Callable<Integer> {
         return run(source, size, topology, workspace, processes, screen, json ? err : out, out);
     }
 
-    /** The checkout, as {@code ./holdfast} says; empty when something else has started this. */
+    /** Returns the checkout's path as set by {@code ./holdfast}; empty if started otherwise. */
     private static String home() {
         return System.getProperty("holdfast.home", "");
     }
 
     /**
-     * What is to be protected.
+     * Returns the folder to back up: the given one, or else the checkout.
      *
-     * @throws IllegalArgumentException when that is no folder
+     * @throws IllegalArgumentException if it is not a folder
      */
     static Path source(@Nullable Path given, String home) {
         if (given == null && home.isBlank()) {
@@ -177,7 +177,7 @@ final class DrillCommand implements Callable<Integer> {
         return folder;
     }
 
-    /** Says why there is no drill; with {@code --json} in the form of a drill's result. */
+    /** Prints why the drill could not start; with {@code --json}, also as a failed report. */
     private int notBegun(int exit, String message, PrintWriter out, PrintWriter err) {
         err.println("holdfast drill: " + message);
         if (exit == ExitCode.USAGE) {
@@ -191,7 +191,7 @@ final class DrillCommand implements Callable<Integer> {
         return exit;
     }
 
-    /** A file's exception says only which file, and one that nobody expected perhaps nothing. */
+    /** Includes the type of file system and unexpected exceptions, whose messages may be just a path or null. */
     private static String words(Exception e) {
         return e instanceof FileSystemException || e instanceof RuntimeException
                 ? e.toString()
@@ -236,11 +236,12 @@ final class DrillCommand implements Callable<Integer> {
         List<String> portal = List.of();
         try {
             begin(source, size, topology, workspace, screen);
-            // Training takes longer than it saves in one drill, and a first try names no folder.
+            // Training costs more than it saves in one drill, so a first try, without DIR, skips
+            // it.
             if (directory != null
                     && AotTraining.prepare(
                             workspace.resolve("training"), processes, screen::plain)) {
-                // The caches lie in the checkout, which may be what is protected.
+                // Measure again: the caches are in the checkout, which may be the source.
                 DrillWorkspace.Size now = DrillWorkspace.measure(source);
                 workspace.requireSpace(now);
                 report.source(now);
@@ -330,7 +331,7 @@ final class DrillCommand implements Callable<Integer> {
         screen.shorten(workspace.root().toString());
     }
 
-    /** After Ctrl-C the hook has the last word: what fails here fails because of it. */
+    /** Blocks after Ctrl-C until the JVM exits, so that failures caused by the shutdown hook are not reported. */
     private static void awaitTheEndIfInterrupted(ClusterProcesses processes)
             throws InterruptedException {
         if (processes.isEnding()) {
@@ -338,13 +339,13 @@ final class DrillCommand implements Callable<Integer> {
         }
     }
 
-    /** Lets the cluster go on by itself, also what stands still since a step that failed. */
+    /** Leaves the cluster running, and resumes any process that a failed step left paused. */
     private static void leave(ClusterProcesses processes) {
         for (String name : processes.alive()) {
             try {
                 processes.resume(List.of(name));
             } catch (IOException endedJustNow) {
-                // Then there is nothing to resume.
+                // The process has just exited.
             }
         }
         processes.release();
@@ -360,7 +361,7 @@ final class DrillCommand implements Callable<Integer> {
         }
     }
 
-    /** What went wrong, and the last words of whoever may know why. */
+    /** Prints the failure, and the last log lines of each process. */
     private static void explain(Exception e, ClusterProcesses processes, PrintWriter people) {
         people.println();
         people.println("FAILED: " + e.getMessage());

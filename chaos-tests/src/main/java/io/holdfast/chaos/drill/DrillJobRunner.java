@@ -48,7 +48,7 @@ final class DrillJobRunner {
         return told(phase.replace(" backup of", ""), holdfast.backup(client, full));
     }
 
-    /** Notes a backup that has ended, and says what it moved. */
+    /** Adds a finished backup to the report, and prints its statistics. */
     private JobView told(String what, JobView job) throws DrillFailed {
         if (!job.state().succeeded()) {
             throw new DrillFailed(
@@ -109,7 +109,7 @@ final class DrillJobRunner {
         return piece;
     }
 
-    /** The job that has backed up a piece, as the cluster shows that job now. */
+    /** Fetches the current state of the job that made a backup. */
     JobView jobOf(UUID piece) throws CommandFailed {
         return holdfast.job(Objects.requireNonNull(jobOfPiece.get(piece)));
     }
@@ -154,7 +154,7 @@ final class DrillJobRunner {
         return job;
     }
 
-    /** Whether a restored tree is as expected; then the copy has served, else somebody will look at it. */
+    /** Compares a restored tree with its expected digest, reports the result, and returns whether they match. */
     boolean compare(String what, TreeDigest expected, Path actual) throws DrillFailed, IOException {
         screen.phase("compare: " + what);
         TreeComparer.Report found = comparer.compare(expected, TreeDigest.of(actual));

@@ -34,7 +34,7 @@ final class DrillPoolScenario {
     private final Poller waits;
     private final DrillJobRunner jobs;
 
-    /** The storage nodes that are to run now. */
+    /** The storage nodes that should currently be running. */
     private final List<String> nodes = new ArrayList<>();
 
     DrillPoolScenario(
@@ -55,7 +55,6 @@ final class DrillPoolScenario {
         this.jobs = jobs;
     }
 
-    /** Some processes, and the storage nodes. */
     List<String> and(List<String> others) {
         List<String> all = new ArrayList<>(others);
         all.addAll(nodes);
@@ -71,7 +70,7 @@ final class DrillPoolScenario {
         return members().stream().map(launch::store).toList();
     }
 
-    /** Once both sites are in SYNC. */
+    /** Creates the pool, if the drill has one. Both sites must be in SYNC. */
     void create(String passphrase)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         if (topology.storages() > 1) {
@@ -95,7 +94,7 @@ final class DrillPoolScenario {
         nodes.add(node);
     }
 
-    /** Names the members, and waits until each has its share. */
+    /** Sets the pool's members, and waits until it is rebalanced. */
     private void settle() throws DrillFailed, CommandFailed, InterruptedException {
         holdfast.setStorages(members());
         List<CliDriver.Pool> pools =
@@ -121,10 +120,10 @@ final class DrillPoolScenario {
     }
 
     /**
-     * Kills a member for good while a backup is being sent, and puts a new one in its place.
+     * Kills a member permanently during a backup, and replaces it.
      *
-     * @param older a piece of the other client that is at DR
-     * @param tree that client's files, as they were then
+     * @param older a backup of the non-critical client that has reached DR
+     * @param tree that client's files, unchanged since that backup
      */
     void loseOne(UUID older, Path tree, String passphrase)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
@@ -169,7 +168,7 @@ final class DrillPoolScenario {
         screen.end();
     }
 
-    /** A backup of which some is durable, and not half. */
+    /** Starts a large backup, and returns once it has a durable chunk but is still running. */
     private UUID startBackup(Path videos)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -194,7 +193,7 @@ final class DrillPoolScenario {
         throw new DrillFailed("no backup was seen with a durable chunk before its end");
     }
 
-    /** Else the restore that follows could have lived on DR's store. */
+    /** Checks that the pool has all of DR's frames; otherwise the next restore could succeed from DR's store. */
     private void requireAllOfDr() throws DrillFailed, IOException {
         long lacking =
                 StoreDifference.between(stores(), launch.store(topology.dr().getFirst()))

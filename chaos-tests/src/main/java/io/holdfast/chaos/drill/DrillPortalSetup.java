@@ -21,7 +21,11 @@ final class DrillPortalSetup {
 
     private DrillPortalSetup() {}
 
-    /** Makes and starts it. @return what a person needs to sign in, as lines */
+    /**
+     * Creates and starts the portal.
+     *
+     * @return the lines that tell the user how to sign in
+     */
     static List<String> start(
             DrillWorkspace workspace,
             CliDriver holdfast,

@@ -24,11 +24,7 @@ final class DrillProgressPrinter {
     /** One phase that has ended. */
     record Phase(String name, double seconds) {}
 
-    /**
-     * A screen.
-     *
-     * @param terminal whether a line may be written over while its phase runs
-     */
+    /** @param terminal whether the current line can be overwritten while its phase runs */
     DrillProgressPrinter(PrintWriter out, boolean terminal) {
         this.out = out;
         this.terminal = terminal;
@@ -39,7 +35,7 @@ final class DrillProgressPrinter {
         folder = longFolder;
     }
 
-    /** A step's heading. */
+    /** Prints a step's heading. */
     void step(int number, String title) {
         end();
         out.println();
@@ -58,7 +54,7 @@ final class DrillProgressPrinter {
         }
     }
 
-    /** Ends the phase: its line with its seconds, then what was told meanwhile. */
+    /** Ends the current phase: prints its duration, then its buffered lines. Returns the duration in seconds. */
     double end() {
         if (open == null) {
             return 0;
@@ -76,17 +72,17 @@ final class DrillProgressPrinter {
         return seconds;
     }
 
-    /** A command as a person would type it. */
+    /** Prints a command as a user would type it. */
     void command(String line) {
         tell("       $ " + (folder.isEmpty() ? line : line.replace(folder, "$D")));
     }
 
-    /** Something that came out. */
+    /** Prints a result below the current phase. */
     void fact(String line) {
         tell("       " + line);
     }
 
-    /** A line without indentation, at once. */
+    /** Ends the current phase, and prints an unindented line. */
     void plain(String line) {
         end();
         out.println(line);
@@ -102,7 +98,7 @@ final class DrillProgressPrinter {
         }
     }
 
-    /** A phase that did not end well: what was told so far is shown. */
+    /** Marks the current phase as failed, and prints its buffered lines. */
     void abandon() {
         if (open != null) {
             erase();
@@ -125,7 +121,6 @@ final class DrillProgressPrinter {
         return List.copyOf(phases);
     }
 
-    /** Seconds since the drill began. */
     double elapsed() {
         return (System.nanoTime() - startNanos) / 1e9;
     }

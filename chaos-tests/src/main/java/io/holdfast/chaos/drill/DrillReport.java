@@ -37,10 +37,10 @@ final class DrillReport {
     private long bytesMoved;
     private @Nullable String error;
 
-    /** One comparison of a restored tree with what it was. */
+    /** One comparison of a restored tree with its original. */
     record Compared(String what, TreeComparer.Report report) {}
 
-    /** One backup. */
+    /** The statistics of one backup. */
     record Backup(
             String what,
             UUID piece,
@@ -71,14 +71,13 @@ final class DrillReport {
         }
     }
 
-    /** Something that happened, seconds after the kill. */
+    /** A timeline entry; {@code afterKill} is in seconds since the local site was killed. */
     record Event(double afterKill, String what) {}
 
     DrillReport(String profile) {
         this.profile = profile;
     }
 
-    /** What is protected. */
     void source(DrillWorkspace.Size size) {
         files = size.files();
         bytes = size.bytes();
@@ -96,7 +95,7 @@ final class DrillReport {
         return List.copyOf(backups);
     }
 
-    /** A backup that was noted before has reached DR. */
+    /** Records how long an already reported backup took to reach DR. */
     void protectedAfter(UUID piece, double seconds) {
         backups.replaceAll(
                 b -> b.piece().equals(piece) ? b.protectedAfter(UnitFormat.milli(seconds)) : b);
@@ -111,7 +110,7 @@ final class DrillReport {
         fromCommand.put(what, UnitFormat.milli(sinceCommand));
     }
 
-    /** Nobody gave a command: everything counts from the kill. */
+    /** Marks the failover as automatic, so that all times count from the kill. */
     void automatic() {
         automatic = true;
     }
@@ -147,17 +146,16 @@ final class DrillReport {
         error = message;
     }
 
-    /** Paths that were not as they had been, over all comparisons. */
+    /** Returns the number of differences over all comparisons. */
     long mismatches() {
         return compared.stream().mapToLong(c -> c.report().differences().size()).sum();
     }
 
-    /** True when every comparison was made and held, and no step failed. */
+    /** Whether no step failed, and comparisons were made and found no difference. */
     boolean ok() {
         return error == null && !compared.isEmpty() && mismatches() == 0;
     }
 
-    /** The whole report as one JSON object. */
     String json(List<DrillProgressPrinter.Phase> phases) {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("ok", ok());
@@ -224,7 +222,7 @@ final class DrillReport {
         }
     }
 
-    /** What {@code ops/bench/drill} measures: the first full, and the first that changed nothing. */
+    /** Returns the figures for {@code ops/bench/drill}: the speed of the first full and of the first unchanged backup. */
     private Map<String, Object> speed() {
         Map<String, Object> speed = new LinkedHashMap<>();
         backups.stream()
@@ -247,7 +245,6 @@ final class DrillReport {
         return speed;
     }
 
-    /** The table at the end. */
     void table(PrintWriter out, double seconds) {
         String line = "─".repeat(WIDTH);
         out.println();

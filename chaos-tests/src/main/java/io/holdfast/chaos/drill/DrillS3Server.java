@@ -31,7 +31,7 @@ final class DrillS3Server {
     private final DrillProgressPrinter screen;
     private String endpoint = "";
 
-    /** @param nodes whose stores are in the bucket; with none, nothing is started or done */
+    /** @param nodes the nodes whose stores are in the bucket; if empty, this class does nothing */
     DrillS3Server(
             List<String> nodes,
             Path server,
@@ -49,7 +49,7 @@ final class DrillS3Server {
         this.screen = screen;
     }
 
-    /** Where the build of a checkout has put S3Proxy. */
+    /** Returns the path of the S3Proxy jar in a built checkout. */
     static Path server(String home) {
         return Path.of(home, "server/object-store/target/server/s3proxy.jar");
     }
@@ -122,7 +122,7 @@ final class DrillS3Server {
         }
     }
 
-    /** Waits until a folder that is made of the bucket alone has every frame that a store has now. */
+    /** Waits until each store can be rebuilt completely from its bucket. */
     void requireWhole() throws IOException, CommandFailed, DrillFailed, InterruptedException {
         for (String node : nodes) {
             requireWhole(node);
@@ -134,7 +134,7 @@ final class DrillS3Server {
         screen.phase("rebuild the store of " + node + " from its bucket alone");
         double until = Poller.seconds() + WAIT_SECONDS;
         while (true) {
-            Thread.sleep(2_000); // the tail's second, and its way to the bucket
+            Thread.sleep(2_000); // --tail-seconds, plus time for the upload
             Path fetched = Files.createTempDirectory(workspace.resolve("s3"), "fetched-");
             holdfast.fetch(place(node), fetched);
             long lacks = StoreDifference.between(fetched, launch.store(node)).missingAtFirst();

@@ -21,7 +21,7 @@ record DrillSource(Path folder, List<Path> skipped) {
     /** A checkout without its history and its build output, which are many times the size of its sources. */
     static DrillSource checkout(Path folder) throws IOException {
         List<Path> skipped = new ArrayList<>(List.of(folder.resolve(".git")));
-        // A module lies at the top, or one folder further down.
+        // Modules are at most two folders below the root.
         for (Path top : children(folder)) {
             Stream.concat(Stream.of(folder, top), children(top).stream())
                     .filter(module -> Files.exists(module.resolve("pom.xml")))
@@ -30,7 +30,7 @@ record DrillSource(Path folder, List<Path> skipped) {
         return new DrillSource(folder, skipped.stream().distinct().filter(Files::exists).toList());
     }
 
-    /** The files and whole folders that it consists of. */
+    /** Returns the files and whole folders that cover the source without its skipped folders. */
     List<Path> parts() throws IOException {
         return parts(folder);
     }

@@ -47,7 +47,11 @@ record DrillSurvivorScenario(
         }
     }
 
-    /** @param digest of {@code source} before it was hidden */
+    /**
+     * Restarts the client, then backs it up and restores it at DR.
+     *
+     * @param digest the digest of {@code source} before it was hidden
+     */
     void restart(Path source, TreeDigest digest)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.phase("its machine has survived, and starts again");

@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The servers of one profile of the worked example.
+ * The servers of a drill's cluster.
  *
  * @param profile {@code p2-small}, {@code p2}, {@code p3-small} or {@code p3}
- * @param local servers of the local site, the one that is asked first
- * @param dr servers of the DR site
- * @param witness the witness at a third place; empty in P2
- * @param storages of the local site: more than one are a pool
+ * @param local the local site's servers, starting with the one that commands contact
+ * @param dr the DR site's servers
+ * @param witness the witness at a third site; empty in P2
+ * @param storages the number of storages at the local site; several form a pool
  */
 record DrillTopology(
         String profile, List<String> local, List<String> dr, List<String> witness, int storages) {
@@ -25,13 +25,13 @@ record DrillTopology(
     private static final List<String> WITNESS_HOSTS = List.of("127.90.0.9");
     private static final int[] SERVER_PORTS = {8443, 8444, 8445, 9871, 9872, 9873};
 
-    /** The client that goes on at DR. */
+    /** The critical client, which has a stand-in at DR. */
     static final String CRITICAL = "crit";
 
     /** The client without a stand-in. */
     static final String OTHER = "noncrit";
 
-    /** Where their agents listen: the addresses of the worked example. */
+    /** The listen addresses of the clients' agents. */
     static final String CRITICAL_ADDRESS = "127.10.11.22:3456";
 
     static final String CRITICAL_DR_ADDRESS = "127.50.4.22:3456";
@@ -75,7 +75,7 @@ record DrillTopology(
         this(profile, local, dr, witness, 1);
     }
 
-    /** @throws IllegalArgumentException for too few or too many */
+    /** @throws IllegalArgumentException if the count is out of range */
     DrillTopology withStorages(int count) {
         if (count < 1 || count > MOST_STORAGES) {
             throw new IllegalArgumentException(
@@ -84,7 +84,7 @@ record DrillTopology(
         return new DrillTopology(profile, local, dr, witness, count);
     }
 
-    /** The name of the first storage node, or the second. */
+    /** Returns the name of the n-th storage node, counting from 1. */
     static String storageNode(int n) {
         return "l" + (LOCAL_HOSTS.size() + n);
     }
@@ -106,10 +106,7 @@ record DrillTopology(
         return all;
     }
 
-    /**
-     * Fails when somebody else listens where the cluster is to listen: another drill, perhaps, or one
-     * that was kept.
-     */
+    /** Fails if an address that the cluster needs is in use, for example by another drill. */
     void requireFreeAddresses() throws DrillFailed {
         List<String> taken = new ArrayList<>();
         List<String> hosts = new ArrayList<>(LOCAL_HOSTS.subList(0, local.size()));
@@ -150,7 +147,7 @@ record DrillTopology(
         }
     }
 
-    /** Everything at the local site: what a disaster takes away. */
+    /** Returns the processes of the local site, which the drill kills. */
     List<String> localProcesses() {
         List<String> all = new ArrayList<>(local);
         all.add(agent(CRITICAL_AGENT));
@@ -158,7 +155,6 @@ record DrillTopology(
         return all;
     }
 
-    /** Name of an agent's process. */
     static String agent(String folder) {
         return "agent-" + folder;
     }

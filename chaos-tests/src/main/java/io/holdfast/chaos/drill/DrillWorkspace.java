@@ -15,7 +15,7 @@ import java.util.List;
 /** The one temporary folder of a drill, and the copies of the user's files in it. */
 final class DrillWorkspace {
     /**
-     * Trees of the size of the user's at the same time, at most. Both clients are of one dedup domain:
+     * The peak disk use, in multiples of the source tree. Both clients are in one dedup domain:
      * a site's store holds what they share once.
      *
      * <pre>
@@ -29,10 +29,10 @@ final class DrillWorkspace {
      */
     private static final int TREES = 5;
 
-    /** The same when nothing is discarded: 2 stores, 2 copies, 3 restored at DR, 2 at local. */
+    /** The peak disk use with {@code --keep}, in source trees: 2 stores, 2 copies, 3 restores at DR and 2 at local. */
     private static final int TREES_KEPT = 9;
 
-    /** What a file takes beside its bytes: the rest of its last block, its entry, its inode. */
+    /** The disk space that a file takes beyond its content: block padding, directory entry and inode. */
     private static final long FILE_BYTES = 4096;
 
     /** Logs, databases, Raft logs and the drill's own random files. */
@@ -49,7 +49,7 @@ final class DrillWorkspace {
     /** Size of a tree. */
     record Size(long files, long bytes, List<Path> unreadable) {}
 
-    /** What is in {@code source}. Reads names and sizes only. */
+    /** Counts the source's files and bytes, without reading their content. */
     static Size measure(DrillSource source) throws IOException {
         long[] sums = new long[2];
         List<Path> unreadable = new ArrayList<>();
@@ -83,10 +83,10 @@ final class DrillWorkspace {
     }
 
     /**
-     * Makes the folder, below TMPDIR or the system's temporary folder.
+     * Creates the folder below TMPDIR or the system's temporary folder.
      *
-     * @param keep whether everything shall be there at the end
-     * @throws DrillFailed when there is not enough space, or it would lie inside {@code source}
+     * @param keep whether to keep all intermediate files
+     * @throws DrillFailed if there is not enough space, or the folder would be inside {@code source}
      */
     static DrillWorkspace create(Path source, Size size, boolean keep)
             throws IOException, DrillFailed {
@@ -127,7 +127,7 @@ final class DrillWorkspace {
         }
     }
 
-    /** How much the drill may need at most for a tree of this size. */
+    /** Returns the drill's peak disk use for a tree of this size. */
     static long needed(Size size, boolean keep) {
         long tree = size.bytes() + FILE_BYTES * size.files();
         return (keep ? TREES_KEPT : TREES) * tree + OWN_BYTES;
@@ -171,13 +171,13 @@ final class DrillWorkspace {
             throw new IOException("cp -a " + from + " ended with exit code " + exit);
         }
         if (exit != 0) {
-            // What could not be read has left folders that nobody could back up either.
+            // Copies of unreadable folders would be unreadable for the backup too.
             run("chmod", "-R", "u+rwX", to.toString());
         }
         return lines;
     }
 
-    /** Waits until the copies are on the disk: no backup's fsync shall wait for them. */
+    /** Flushes the copies to disk, so that they do not slow down a backup's fsync. */
     void settle() throws IOException, InterruptedException {
         run("sync", "-f", root.toString());
     }
@@ -189,7 +189,7 @@ final class DrillWorkspace {
         Files.move(folder, to);
     }
 
-    /** Where a hidden folder lies. */
+    /** Returns the path to which {@link #hide} moves a folder. */
     Path hidden(String as) {
         return root.resolve("out-of-reach").resolve(as);
     }
@@ -204,7 +204,7 @@ final class DrillWorkspace {
         }
     }
 
-    /** Everything goes, whatever its modes. */
+    /** Deletes the workspace, including read-only folders. */
     void delete() throws IOException, InterruptedException {
         delete(root);
     }

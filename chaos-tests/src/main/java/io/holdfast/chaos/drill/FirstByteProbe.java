@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 final class FirstByteProbe {
     private FirstByteProbe() {}
 
-    /** True when a regular file with content lies somewhere below. Stops at the first one. */
+    /** Whether the folder tree contains a non-empty regular file. */
     static boolean below(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
             return false;
@@ -18,7 +18,7 @@ final class FirstByteProbe {
         try (Stream<Path> found = Files.find(folder, Integer.MAX_VALUE, (_, a) -> isContent(a))) {
             return found.findFirst().isPresent();
         } catch (java.io.UncheckedIOException changing) {
-            // A name that was there a moment ago: the restore is at work.
+            // A file vanished during the walk, because the restore is running.
             return false;
         }
     }

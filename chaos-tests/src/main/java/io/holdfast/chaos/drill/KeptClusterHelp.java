@@ -13,11 +13,11 @@ final class KeptClusterHelp {
     private KeptClusterHelp() {}
 
     /**
-     * Commands to look at it and to end it, from whatever folder they are typed in.
+     * Returns the commands that inspect and stop the cluster; they work from any folder.
      *
-     * @param home the checkout; empty where it is not known
+     * @param home the checkout; empty if unknown
      * @param root the drill's temporary folder
-     * @param pids of all processes that run
+     * @param pids the ids of all running processes
      */
     static List<String> lines(String home, Path root, List<Long> pids) {
         String program =

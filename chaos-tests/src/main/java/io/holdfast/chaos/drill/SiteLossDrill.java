@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * 1 create      certificates, MBR, resource DB; both sites start
  * 2 back up     full, changes, incremental
  * 3 protect     until every data piece is shown DR_PROTECTED; a pool then loses a member
- * 4 lose        DR stands still; one more backup, UNPROTECTED; another one under way; SIGKILL
+ * 4 lose        DR is paused; one more backup, UNPROTECTED; another one under way; SIGKILL
  * 5 fail over   RTO, loss ledger; with a witness nobody gives a command
  * 6 restore     onto the critical client's DR system; compare
  * 7 go on       change, back up at DR; the non-critical client is suspended until it answers
@@ -68,7 +68,7 @@ final class SiteLossDrill {
     private final DrillPoolScenario pool;
     private final String passphrase = UUID.randomUUID().toString();
 
-    // What is known from one step to the next.
+    // State that is carried from one step to the next.
     private final List<UUID> protectedPieces = new ArrayList<>();
     private @Nullable UUID firstFull;
     private @Nullable TreeDigest firstFullDigest;
@@ -110,7 +110,7 @@ final class SiteLossDrill {
                         topology, workspace, processes, launch, holdfast, screen, jobs);
     }
 
-    /** All steps up to the table. */
+    /** Runs steps 1 to 8. The caller prints the result. */
     void run() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         create();
         backUp();
@@ -124,13 +124,15 @@ final class SiteLossDrill {
         restoreAtHome();
     }
 
-    /** For a cluster that is kept, after all steps. @return how to sign in */
+    /**
+     * Starts a portal for a cluster that is kept after the drill.
+     *
+     * @return the sign-in instructions
+     */
     List<String> startPortal()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         return DrillPortalSetup.start(workspace, holdfast, launch, waits, screen, passphrase);
     }
-
-    // ------------------------------------------------------------------ 1
 
     private void create() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(
@@ -228,12 +230,12 @@ final class SiteLossDrill {
         return pool.and(topology.servers());
     }
 
-    /** The first node keeps its site's storage. */
+    /** Returns the first DR node, which runs that site's storage. */
     private String firstDr() {
         return topology.dr().getFirst();
     }
 
-    /** The disk of a client. */
+    /** Returns the folder that stands for a client's disk. */
     private Path system(String client) {
         return workspace.resolve("systems").resolve(client);
     }
@@ -245,8 +247,6 @@ final class SiteLossDrill {
     private Path other() {
         return system(DrillTopology.OTHER).resolve("data");
     }
-
-    // ------------------------------------------------------------------ 2
 
     private void backUp() throws DrillFailed, CommandFailed, IOException {
         screen.step(2, "Back up: full, then what has changed");
@@ -276,8 +276,6 @@ final class SiteLossDrill {
         otherProtected = DrillJobRunner.piece(unchanged);
         screen.end();
     }
-
-    // ------------------------------------------------------------------ 3
 
     private void protect() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(3, "Wait until every backup is at DR");
@@ -317,13 +315,11 @@ final class SiteLossDrill {
         screen.end();
     }
 
-    // ------------------------------------------------------------------ 4
-
     private void loseTheSite()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(4, "Lose the local site, at a bad moment");
-        // Before the pause: on a large tree this takes minutes, and a node exits after a pause of
-        // one.
+        // Do this before pausing DR: on a large tree it takes minutes, and a node exits after a
+        // one-minute pause.
         screen.phase("another day's work on the critical client");
         screen.fact(TreeMutator.summary(new TreeMutator(critical(), "day-2", 102).apply(150)));
         unprotectedDigest = jobs.digest("checksum its files", critical());
@@ -331,7 +327,7 @@ final class SiteLossDrill {
         List<String> dr = topology.drProcesses();
         screen.command("kill -STOP " + pids(dr));
         processes.pause(dr);
-        // No change that DR lacks can be older than the first command that it cannot hear of.
+        // Every change that DR will lack is made after this moment.
         long oldestChangeNanos = System.nanoTime();
         JobView alone =
                 jobs.backup(
@@ -360,7 +356,7 @@ final class SiteLossDrill {
         screen.command("kill -KILL " + pids(local));
         killedNanos = System.nanoTime();
         processes.kill(local);
-        // Nor is one younger than the last process. By our own clock, and rather too much.
+        // No change is made after the kill, so this interval is an upper bound of the RPO.
         report.rpo(Poller.sinceNanos(oldestChangeNanos));
         screen.fact(
                 "the unfinished job had "
@@ -384,7 +380,7 @@ final class SiteLossDrill {
                 .collect(Collectors.joining(" "));
     }
 
-    /** A backup with at least one durable chunk, and without an end. */
+    /** Starts a large backup, and returns once it has a durable chunk but is still running. */
     private JobView startUnfinished()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         long bytes = FIRST_UNFINISHED_BYTES;
@@ -407,8 +403,6 @@ final class SiteLossDrill {
         throw new DrillFailed("no backup was seen with a durable chunk before its end");
     }
 
-    // ------------------------------------------------------------------ 5
-
     private void failOver() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(
                 5,
@@ -422,8 +416,6 @@ final class SiteLossDrill {
         restoreAtDr = takeover.run(Objects.requireNonNull(newestProtected), critical(), state);
         screen.end();
     }
-
-    // ------------------------------------------------------------------ 6
 
     private void restoreAtDr()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
@@ -457,8 +449,6 @@ final class SiteLossDrill {
         report.event(Poller.sinceNanos(killedNanos), "restored at DR and compared");
     }
 
-    // ------------------------------------------------------------------ 7
-
     private void goOnAtDr() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(7, "Continue at DR");
         screen.phase("a day's work on the DR system");
@@ -489,8 +479,6 @@ final class SiteLossDrill {
         screen.fact("logical   " + view.logical());
         screen.fact("rewritten " + (view.physical() == null ? view.refusal() : view.physical()));
     }
-
-    // ------------------------------------------------------------------ 8
 
     private void comeHome() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(8, "Local comes back, is fenced, catches up, and takes over again");
@@ -557,7 +545,8 @@ final class SiteLossDrill {
         }
         reconciled.aborted().forEach(job -> screen.fact("aborted: unfinished job " + job));
         if (topology.isAutomatic()) {
-            // One lineage: DR knew of the piece, and lacked its bytes and its row.
+            // With a witness there is one log: DR knew of the backup, and lacked only its data and
+            // catalog row.
             if (holdfast.pieces().stream()
                     .noneMatch(p ->
                             p.piece().equals(unprotected)

@@ -21,7 +21,7 @@ record StoreDifference(long missingAtFirst, long missingAtSecond) {
         return between(List.of(first), second);
     }
 
-    /** The same, where the first one is a pool. */
+    /** Compares the combined stores of a pool with another store. */
     static StoreDifference between(List<Path> first, Path second) throws IOException {
         List<TailEntry> ofFirst = new ArrayList<>();
         for (Path member : first) {

@@ -16,7 +16,7 @@ import java.util.UUID;
  * local site DR accepts a write, restores a byte, and starts a backup.
  */
 final class TimedFailover {
-    /** With a witness: from the kill to the first write that is accepted. */
+    /** The time allowed from the kill to the first accepted write, with a witness. */
     private static final double AUTOMATIC_SECONDS = 45;
 
     private final DrillTopology topology;
@@ -101,7 +101,7 @@ final class TimedFailover {
         showLedger(failover.lossLedger(), screen, report);
     }
 
-    /** Writes until a write is accepted. The lost site's own answer would be one too: it is dead. */
+    /** Waits until DR is active and accepts a write. */
     private void awaitTakeover(Path state) throws DrillFailed, CommandFailed, InterruptedException {
         screen.phase("wait for the witness and DR");
         report.automatic();
@@ -159,7 +159,7 @@ final class TimedFailover {
                                         + " after the kill"));
     }
 
-    /** Tells the screen and the report what a takeover may have lost. */
+    /** Prints the loss ledger, and adds it to the report. */
     static void showLedger(LossLedgerView ledger, DrillProgressPrinter screen, DrillReport report) {
         report.ledger(ledger);
         screen.fact(

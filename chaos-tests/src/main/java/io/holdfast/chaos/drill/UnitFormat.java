@@ -6,7 +6,7 @@ import java.util.Locale;
 final class UnitFormat {
     private UnitFormat() {}
 
-    /** {@code 1.4 GB}; powers of 1000. */
+    /** Formats a size such as {@code 1.4 GB}, in powers of 1000. */
     static String bytes(long count) {
         if (count < 1000) {
             return count + " B";
@@ -21,7 +21,7 @@ final class UnitFormat {
         return String.format(Locale.ROOT, value < 10 ? "%.1f %s" : "%.0f %s", value, names[unit]);
     }
 
-    /** {@code 3.2 s}, {@code 2 min 05 s}. */
+    /** Formats a duration such as {@code 3.2 s} or {@code 2 min 05 s}. */
     static String seconds(double seconds) {
         if (seconds < 0.0995) {
             return String.format(Locale.ROOT, "%.0f ms", seconds * 1000);
@@ -33,23 +33,22 @@ final class UnitFormat {
         return String.format(Locale.ROOT, "%d min %02d s", whole / 60, whole % 60);
     }
 
-    /** {@code 12,345}. */
+    /** Formats a count such as {@code 12,345}. */
     static String count(long count) {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
-    /** {@code 212 MB/s}. */
+    /** Formats a rate such as {@code 212 MB/s}. */
     static String rate(long bytes, double seconds) {
         return bytes(Math.round(bytes / Math.max(seconds, 0.001))) + "/s";
     }
 
-    /** {@code 1 file}, {@code 3 files}. */
+    /** Formats a count with its noun: {@code 1 file}, {@code 3 files}. */
     static String plural(long count, String noun) {
         String ending = count == 1 ? "" : noun.endsWith("s") ? "es" : "s";
         return count(count) + " " + noun + ending;
     }
 
-    /** Rounded to milliseconds, for JSON. */
     static double milli(double seconds) {
         return Math.round(seconds * 1000) / 1000.0;
     }

@@ -25,9 +25,9 @@ public final class ClockShift {
     }
 
     /**
-     * A clock that shows the right time.
+     * Creates a clock with no offset.
      *
-     * @param file holds how far it is ahead
+     * @param offsetFile the file from which libfaketime reads the offset
      * @throws FaultUnavailable without libfaketime
      */
     public static ClockShift at(Path file) throws IOException, FaultUnavailable {
@@ -52,7 +52,8 @@ public final class ClockShift {
         return Map.of(
                 "LD_PRELOAD", library.toString(),
                 "FAKETIME_DONT_FAKE_MONOTONIC", "1",
-                // With the fix, a JVM's timed waits return at once and its threads spin.
+                // With this libfaketime workaround on, a JVM's timed waits return at once and its
+                // threads spin.
                 "FAKETIME_FORCE_MONOTONIC_FIX", "0",
                 // Shared memory would stay behind after each kill.
                 "FAKETIME_DISABLE_SHM", "1",
@@ -60,7 +61,7 @@ public final class ClockShift {
                 "FAKETIME_TIMESTAMP_FILE", file.toString());
     }
 
-    /** A command that runs another one with this clock. */
+    /** Wraps a command so that it runs with this clock. */
     public List<String> around(List<String> command) {
         List<String> all = new ArrayList<>(List.of("env"));
         environment().forEach((name, value) -> all.add(name + "=" + value));
@@ -68,7 +69,7 @@ public final class ClockShift {
         return all;
     }
 
-    /** From now on it shows this much more, or less, than the right time. */
+    /** Sets the clock's offset from real time. */
     public void set(Duration ahead) throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".next");
         Files.writeString(next, (ahead.isNegative() ? "" : "+") + ahead.toSeconds() + "s\n");

@@ -29,13 +29,13 @@ public final class ContainerNetwork implements AutoCloseable {
     private final NetworkDelays delays = new NetworkDelays();
     private long droppedBefore;
 
-    /** In the namespace of this process. */
+    /** Installs the filter rules in the network namespace of the engine's process. */
     public ContainerNetwork(long engine) throws IOException {
         this.engine = engine;
         SystemCommand.mustInside(engine, "nft", RULES);
     }
 
-    /** A machine that has the first of these addresses gets the others. */
+    /** Registers a machine that already has the first address, and assigns it the others. */
     public synchronized void attach(String machine, long pid, List<String> addresses)
             throws IOException {
         ends.put(machine, new NetworkDelays.End(pid, addresses));
@@ -48,12 +48,12 @@ public final class ContainerNetwork implements AutoCloseable {
         return Objects.requireNonNull(ends.get(machine), machine);
     }
 
-    /** A command that runs another one with a machine's network. */
+    /** Wraps a command so that it runs in a machine's network. */
     public List<String> on(String machine, List<String> command) {
         return SystemCommand.inside(end(machine).pid(), command);
     }
 
-    /** A command that runs another one where every machine is reached. */
+    /** Wraps a command so that it runs in the engine's namespace, which reaches every machine. */
     public List<String> atDesk(List<String> command) {
         return SystemCommand.inside(engine, command);
     }

@@ -9,7 +9,7 @@ public final class FileCorruptor {
     private FileCorruptor() {}
 
     /**
-     * Turns one bit over. Doing it twice heals it.
+     * Flips one bit. A second call restores it.
      *
      * @param offset byte, from 0; from the end when negative
      * @param bit 0 (lowest) to 7
@@ -27,7 +27,7 @@ public final class FileCorruptor {
         }
     }
 
-    /** Cuts the last {@code bytes} off: what a crash leaves of an append that was in progress. */
+    /** Removes the last {@code bytes}, to simulate an append that a crash interrupted. */
     public static void tear(Path file, long bytes) throws IOException {
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
             open.setLength(Math.max(0, open.length() - bytes));

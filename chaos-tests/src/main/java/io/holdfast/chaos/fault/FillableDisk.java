@@ -37,7 +37,7 @@ public final class FillableDisk implements AutoCloseable {
         return folder;
     }
 
-    /** Fills the rest with a file of zeros, but for {@code leave} bytes. */
+    /** Fills the disk with a file of zeros until only {@code freeBytes} remain. */
     public void fill(long leave) throws IOException {
         byte[] block = new byte[4096];
         try (OutputStream out = Files.newOutputStream(ballast())) {
@@ -47,7 +47,7 @@ public final class FillableDisk implements AutoCloseable {
         }
     }
 
-    /** Takes the ballast away again. */
+    /** Deletes the file that {@link #fill} wrote. */
     public void free() throws IOException {
         Files.deleteIfExists(ballast());
     }

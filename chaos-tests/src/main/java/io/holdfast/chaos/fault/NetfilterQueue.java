@@ -8,8 +8,7 @@ import java.nio.ByteOrder;
 import java.util.function.IntConsumer;
 
 /**
- * One queue of a network namespace's packet filter (NFQUEUE): the kernel puts packets there, keeps them, and tells only their
- * numbers; each goes on once it is {@linkplain #pass passed}. Not thread-safe.
+ * One queue of a network namespace's packet filter (NFQUEUE): the kernel puts packets there, keeps them, and reports only their ids; each is delivered once it is {@linkplain #pass passed}. Not thread-safe.
  *
  * <p>A message is a netlink header, a netfilter header, and attributes, as {@code
  * linux/netfilter/nfnetlink_queue.h} has them; numbers inside are big endian, headers are the
@@ -44,7 +43,7 @@ final class NetfilterQueue implements AutoCloseable {
     private static final int COPY_NOTHING = 1;
     private static final int KEEP_LARGE = 4;
 
-    /** Packets that the kernel keeps, and bytes of messages about them. */
+    /** The number of packets that the kernel may hold in the queue. */
     private static final int MOST_PACKETS = 1 << 16;
 
     private static final int BUFFER = 16 << 20;
@@ -62,9 +61,9 @@ final class NetfilterQueue implements AutoCloseable {
     }
 
     /**
-     * A queue in the network namespace of a process. Rules of the filter name it by its number.
+     * Opens a queue in the network namespace of a process. Filter rules refer to it by its number.
      *
-     * @throws IOException also when the kernel has none
+     * @throws IOException also if the kernel has no NFQUEUE support
      */
     static NetfilterQueue open(long pid, int number) throws IOException {
         NetfilterQueue queue =
@@ -84,7 +83,7 @@ final class NetfilterQueue implements AutoCloseable {
         attribute(attributes, PARAMETERS, 5).putInt(0).put((byte) COPY_NOTHING);
         pad(attributes);
         attribute(attributes, LENGTH, 4).putInt(MOST_PACKETS);
-        // What the sender left to be cut into packets and summed is left so: no packet is touched.
+        // Keep segmentation and checksum offload, so that no packet is modified.
         attribute(attributes, MASK, 4).putInt(KEEP_LARGE);
         attribute(attributes, FLAGS, 4).putInt(KEEP_LARGE);
         send(CONFIG, REQUEST | ACKNOWLEDGE, attributes.flip());
@@ -141,7 +140,7 @@ final class NetfilterQueue implements AutoCloseable {
                 .putShort((short) 0);
     }
 
-    /** Tells the numbers of packets that have arrived, in their order, until there are no more. */
+    /** Reports the ids of all packets that have arrived, in order, without blocking. */
     void arrived(IntConsumer told) throws IOException {
         while (true) {
             try {
@@ -176,14 +175,14 @@ final class NetfilterQueue implements AutoCloseable {
         throw new IOException("a packet without a number");
     }
 
-    /** Lets a packet go on, and all that have arrived before it. */
+    /** Releases a packet, and all that arrived before it. */
     void pass(int packet) throws IOException {
         ByteBuffer attributes = ByteBuffer.allocate(12);
         attribute(attributes, VERDICT_HEADER, 8).putInt(ACCEPT).putInt(packet);
         send(VERDICT_BATCH, REQUEST, attributes.flip());
     }
 
-    /** What was not passed is dropped. */
+    /** Drops the packets that are still queued. */
     @Override
     public void close() {
         NetlinkSyscalls.close(socket);

@@ -15,17 +15,14 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/**
- * The system calls that a netlink socket in another network namespace takes, by {@code
- * java.lang.foreign}. Linux on 64 bits.
- */
+/** The system calls for a netlink socket in another network namespace, through {@code java.lang.foreign}. 64-bit Linux only. */
 final class NetlinkSyscalls {
     static final int POLLIN = 1;
 
     /** Nothing to read at the moment. */
     static final int EAGAIN = 11;
 
-    /** More messages than the socket's buffer holds; the next ones can be read again. */
+    /** The socket's buffer overflowed; later messages can still be read. */
     static final int ENOBUFS = 105;
 
     private static final int O_CLOEXEC = 02000000;
@@ -76,7 +73,7 @@ final class NetlinkSyscalls {
         return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), type, options);
     }
 
-    /** A system call that was refused. */
+    /** A failed system call. */
     static final class Refused extends IOException {
         private static final long serialVersionUID = 1;
         private final int errno;
@@ -91,7 +88,7 @@ final class NetlinkSyscalls {
         }
     }
 
-    /** What the system calls an error. */
+    /** Returns the system's message for an error number. */
     @SuppressWarnings("restricted") // a C string does not say how long it is
     static String reason(int errno) {
         try {
@@ -101,7 +98,7 @@ final class NetlinkSyscalls {
         }
     }
 
-    /** A call whose result is -1 when it was refused, and then {@code errno} in the state says why. */
+    /** A native call that returns -1 on failure, and leaves {@code errno} in {@code state}. */
     private interface Call {
         long with(MemorySegment state, Arena arena) throws Throwable;
     }
@@ -123,13 +120,12 @@ final class NetlinkSyscalls {
     }
 
     /**
-     * A socket that speaks with the packet filter of another process' network namespace. It stays
-     * there whichever thread uses it.
+     * Opens a netfilter socket in another process's network namespace. It stays in that namespace, whichever thread uses it.
      *
-     * @param buffer bytes of messages that may wait to be read
+     * @param bufferBytes the size of the receive buffer
      */
     static int netfilterSocket(long pid, int buffer) throws IOException {
-        // The namespace is the thread's: this one ends with it.
+        // setns affects the calling thread, so use a throwaway thread.
         CompletableFuture<Integer> opened = new CompletableFuture<>();
         Thread visitor =
                 Thread.ofPlatform()
@@ -219,7 +215,7 @@ final class NetlinkSyscalls {
                         (long) SEND.invokeExact(state, socket, message, message.byteSize(), 0));
     }
 
-    /** Does not wait. @return bytes that were read */
+    /** Reads without blocking, and returns the number of bytes read. */
     static int receive(int socket, MemorySegment into) throws Refused {
         return (int)
                 call(
@@ -235,10 +231,9 @@ final class NetlinkSyscalls {
     }
 
     /**
-     * Waits until one of some sockets can be read.
+     * Waits until one of the sockets is readable.
      *
-     * @param polled an array of {@code struct pollfd}
-     * @param nanos at most so long
+     * @param pollFds an array of {@code struct pollfd}
      */
     static void poll(MemorySegment polled, long nanos) throws Refused {
         call(

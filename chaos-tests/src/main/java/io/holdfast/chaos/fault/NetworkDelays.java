@@ -18,7 +18,7 @@ final class NetworkDelays implements AutoCloseable {
     /** A machine: a process in its network namespace, and its addresses. */
     record End(long pid, List<String> addresses) {}
 
-    /** What is sent between the two groups arrives so much later, in both directions. */
+    /** Delays the packets between the two groups, in both directions. */
     void add(List<End> left, List<End> right, Duration oneWay)
             throws IOException, FaultUnavailable {
         HostCapabilities.requireTool("iptables", "iptables");
@@ -34,7 +34,7 @@ final class NetworkDelays implements AutoCloseable {
         hold(right, left, queue);
     }
 
-    /** Packets that arrive at these machines from the others go through a queue. */
+    /** Routes the packets that the receivers get from the senders through a queue. */
     private static void hold(List<End> at, List<End> from, int queue) throws IOException {
         String sources =
                 from.stream()
@@ -55,7 +55,7 @@ final class NetworkDelays implements AutoCloseable {
         }
     }
 
-    /** Every line is short again. */
+    /** Removes all delays. */
     void heal() throws IOException {
         for (long pid : filtered) {
             SystemCommand.mustInside(pid, "iptables", "-F", "INPUT");

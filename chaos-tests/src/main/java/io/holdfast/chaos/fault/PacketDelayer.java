@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * egress, because TCP throttles itself when its packets queue on the sending machine.
  */
 final class PacketDelayer implements AutoCloseable {
-    /** How late the end of this is noticed when no packet comes. */
+    /** Bounds how long the thread takes to notice {@link #close} when no packets arrive. */
     private static final long LOOK_NANOS = 20_000_000;
 
     private static final long END_MILLIS = 10_000;
@@ -26,16 +26,16 @@ final class PacketDelayer implements AutoCloseable {
     private final Thread thread;
     private volatile boolean ends;
 
-    /** A packet that waits, until a time of {@link System#nanoTime}. */
+    /** A held packet, with its release time by {@link System#nanoTime}. */
     private record Waiting(int packet, long until) {}
 
-    /** The packets of one machine. */
+    /** The queue and the held packets of one machine. */
     private record Line(NetfilterQueue queue, Deque<Waiting> waiting) {}
 
     /**
-     * Keeps what the filters of some namespaces put into the queue of this number.
+     * Starts delaying the packets in the queue of this number, in several namespaces.
      *
-     * @param pids processes in these namespaces, one in each
+     * @param pids one process in each namespace
      */
     PacketDelayer(List<Long> pids, int queue, Duration oneWay) throws IOException {
         this.oneWay = oneWay;
@@ -47,7 +47,7 @@ final class PacketDelayer implements AutoCloseable {
             lines.forEach(line -> line.queue().close());
             throw e;
         }
-        // Nothing may delay the delay: not a virtual thread, which shares its carrier.
+        // A platform thread: a virtual thread shares its carrier, which would add to the delay.
         this.thread = Thread.ofPlatform().daemon().name("slow link").start(this::run);
     }
 
@@ -62,7 +62,7 @@ final class PacketDelayer implements AutoCloseable {
             }
             step(true);
         } catch (IOException e) {
-            // A cut that nobody asked for: what waits is dropped, and all that comes.
+            // The link is now cut by accident: held and future packets are dropped.
             System.err.println("The slow link fails: " + e);
         } finally {
             lines.forEach(line -> line.queue().close());
@@ -78,13 +78,14 @@ final class PacketDelayer implements AutoCloseable {
                 .orElse(LOOK_NANOS);
     }
 
-    /** Takes what has arrived, and passes what has waited long enough, or everything. */
+    /** Reads new arrivals, and releases the packets that are due, or all of them. */
     private void step(boolean everything) throws IOException {
         for (Line line : lines) {
             long now = System.nanoTime();
             line.queue()
                     .arrived(packet -> {
-                        // Not from now: a packet that has arrived since would leave early.
+                        // Read the clock again: a packet that arrived after `now` would otherwise
+                        // leave early.
                         long until = System.nanoTime() + oneWay.toNanos();
                         line.waiting().add(new Waiting(packet, until));
                     });
@@ -99,7 +100,7 @@ final class PacketDelayer implements AutoCloseable {
         }
     }
 
-    /** Lets everything go on at once. No rule may name the queue any more. */
+    /** Releases all held packets. Remove the filter rules that use the queue first. */
     @Override
     public void close() {
         ends = true;

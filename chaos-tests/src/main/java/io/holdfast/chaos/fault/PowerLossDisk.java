@@ -25,9 +25,7 @@ public final class PowerLossDisk implements AutoCloseable {
 
     /** File systems that can be shut down. */
     public enum FileSystem {
-        /** ext4 with its journal. */
         EXT4,
-        /** XFS. */
         XFS
     }
 
@@ -35,7 +33,7 @@ public final class PowerLossDisk implements AutoCloseable {
      * Makes and mounts an empty file system.
      *
      * @param folder where its image and its mount point are made
-     * @param megabytes its size; XFS wants 300 at least
+     * @param megabytes its size; XFS needs at least 300
      * @throws FaultUnavailable with the reason
      */
     public static PowerLossDisk mount(Path folder, FileSystem type, int megabytes)
@@ -45,7 +43,7 @@ public final class PowerLossDisk implements AutoCloseable {
                 folder.resolve(name + ".image"), folder.resolve(name + ".mount"), type, megabytes);
     }
 
-    /** The same with the image and the mount point at these paths. */
+    /** Creates and mounts an empty file system, with its image and mount point at these paths. */
     public static PowerLossDisk mount(Path image, Path mountPoint, FileSystem type, int megabytes)
             throws IOException, FaultUnavailable {
         HostCapabilities.requireRoot("power loss on a loop mount");
@@ -77,12 +75,12 @@ public final class PowerLossDisk implements AutoCloseable {
         return folder;
     }
 
-    /** The power goes. Whoever has files open here gets EIO from now on. */
+    /** Simulates a power loss. Further I/O on open files fails with EIO. */
     public void cut() throws IOException {
         SystemCommand.must("xfs_io", "-x", "-c", "shutdown", folder.toString());
     }
 
-    /** The power is back. The processes that used the disk must have ended. */
+    /** Remounts the disk after a power loss. The processes that used it must have exited. */
     public void restore() throws IOException {
         unmount();
         SystemCommand.Result result = tryMount();

@@ -6,12 +6,12 @@ import java.io.IOException;
 public final class ProcessSignals {
     private ProcessSignals() {}
 
-    /** SIGSTOP: the process stands still; its sockets stay open. */
+    /** Sends SIGSTOP. The process's sockets stay open. */
     public static void pause(long pid) throws IOException {
         send("STOP", pid);
     }
 
-    /** SIGCONT: the process goes on. */
+    /** Sends SIGCONT. */
     public static void resume(long pid) throws IOException {
         send("CONT", pid);
     }

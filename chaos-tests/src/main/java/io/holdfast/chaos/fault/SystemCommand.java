@@ -12,7 +12,6 @@ final class SystemCommand {
 
     private SystemCommand() {}
 
-    /** What a command said and how it ended. */
     record Result(int exit, String output) {
         boolean good() {
             return exit == 0;
@@ -38,7 +37,7 @@ final class SystemCommand {
         }
     }
 
-    /** A command that runs another one in the network namespace of a process. */
+    /** Wraps a command so that it runs in the network namespace of a process. */
     static List<String> inside(long pid, List<String> command) {
         return Stream.concat(
                         Stream.of("nsenter", "--net=/proc/" + pid + "/ns/net"), command.stream())

@@ -16,16 +16,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Machines on one switch: network namespaces, each with a cable to a bridge in a namespace of its
- * own, the hub. Links are cut in the bridge, one direction at a time, and are made long where their
- * packets arrive. Nothing outside of these namespaces is touched and no name is left on the machine:
- * a namespace lives as long as a small process that holds it, and that process ends with the JVM
- * that has made it. Thread-safe.
+ * Simulates machines on one switch. Each machine is a network namespace, connected to a bridge in a separate namespace, the
+ * hub. Links are cut in the bridge, one direction at a time, and delayed at the receiver. Nothing outside these namespaces is
+ * changed or left behind: each is held by a small process that exits with this JVM. Thread-safe.
  *
- * <p>Needs root, iproute2, util-linux and nftables; for long links also iptables.
+ * <p>Needs root, iproute2, util-linux and nftables; for delays also iptables.
  */
 public final class VirtualNetwork implements AutoCloseable {
-    /** The hub's address: an operator's desk that no cut separates from a machine. */
+    /** The address of the hub, which serves as the operator's host: no cut separates it from a machine. */
     public static final String DESK = "10.255.255.254";
 
     private static final int PREFIX = 8;
@@ -46,7 +44,7 @@ public final class VirtualNetwork implements AutoCloseable {
     private final @Nullable Process hub;
     private long droppedBefore;
 
-    /** A machine's namespace, the bridge's port that its cable is in, and its addresses. */
+    /** A machine's attachment: the process that holds its namespace, its bridge port, and its addresses. */
     private record Cable(Process holder, String port, List<String> addresses) {}
 
     /**
@@ -57,9 +55,9 @@ public final class VirtualNetwork implements AutoCloseable {
     }
 
     /**
-     * A switch without machines.
+     * Creates a network without machines.
      *
-     * @throws FaultUnavailable with the reason
+     * @throws FaultUnavailable if this host cannot create one
      */
     public static VirtualNetwork create() throws IOException, FaultUnavailable {
         requireTools();
@@ -67,10 +65,9 @@ public final class VirtualNetwork implements AutoCloseable {
     }
 
     /**
-     * A switch without machines whose hub is the namespace of this process, with this process at the
-     * desk: what it calls, it calls there.
+     * Creates a network without machines whose hub is this process's namespace, so that this process reaches every machine.
      *
-     * @throws FaultUnavailable with the reason; also where this process shares its namespace
+     * @throws FaultUnavailable if this host cannot create one, or this process is not in a namespace of its own
      */
     public static VirtualNetwork createHere() throws IOException, FaultUnavailable {
         requireTools();
@@ -146,12 +143,12 @@ public final class VirtualNetwork implements AutoCloseable {
         return cable;
     }
 
-    /** A command that runs another one on a machine: {@code Process.pid()} is the other one's. */
+    /** Wraps a command so that it runs on a machine. {@code Process.pid()} is then that of the wrapped command. */
     public synchronized List<String> on(String machine, List<String> command) {
         return SystemCommand.inside(cable(machine).holder().pid(), command);
     }
 
-    /** A command that runs another one at the hub. */
+    /** Wraps a command so that it runs at the hub. */
     public List<String> atHub(List<String> command) {
         return hub == null ? command : SystemCommand.inside(hub.pid(), command);
     }
@@ -170,10 +167,9 @@ public final class VirtualNetwork implements AutoCloseable {
     }
 
     /**
-     * What is sent between the two groups arrives so much later, in both directions: every IP packet;
-     * address resolution is as fast as before. A link that was long before is now as long as this.
+     * Delays every IP packet between the two groups, in both directions, replacing any earlier delay. ARP is not delayed.
      *
-     * @throws FaultUnavailable with the reason
+     * @throws FaultUnavailable if this host cannot queue packets
      */
     public synchronized void delay(
             Collection<String> left, Collection<String> right, Duration oneWay)
@@ -199,9 +195,9 @@ public final class VirtualNetwork implements AutoCloseable {
     }
 
     /**
-     * Every link works again, and is fast.
+     * Removes all cuts and delays.
      *
-     * @return how many packets were dropped since the last time
+     * @return how many packets were dropped since the previous call
      */
     public synchronized long heal() throws IOException {
         delays.heal();
@@ -215,7 +211,7 @@ public final class VirtualNetwork implements AutoCloseable {
         return since;
     }
 
-    /** How many packets the rules that nft lists have counted. */
+    /** Parses the dropped-packet counter from the output of {@code nft list}. */
     static long dropped(String rules) throws IOException {
         Matcher counter = COUNTER.matcher(rules);
         if (!counter.find()) {
@@ -224,7 +220,7 @@ public final class VirtualNetwork implements AutoCloseable {
         return Long.parseLong(counter.group(1));
     }
 
-    /** The namespaces go as soon as no process is in them any more. */
+    /** Kills the holder processes. Each namespace disappears with its last process. */
     @Override
     public synchronized void close() {
         delays.close();

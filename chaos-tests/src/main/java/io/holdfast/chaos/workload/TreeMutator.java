@@ -35,11 +35,10 @@ public final class TreeMutator {
     private int serial;
 
     /**
-     * Changes to come.
+     * Creates a mutator for the tree at {@code root}.
      *
-     * @param root the tree
-     * @param label goes into the names of new files, so that two days' work do not collide
-     * @param seed decides which files, and what happens to them
+     * @param label part of the names of new files, so that two mutators do not collide
+     * @param seed decides which files change, and how
      */
     public TreeMutator(Path root, String label, long seed) {
         this.root = root;
@@ -50,36 +49,27 @@ public final class TreeMutator {
     /** What was done to one path. */
     public record Change(Kind kind, Path path, String detail) {}
 
-    /** The kinds of change. */
     public enum Kind {
-        /** Bytes in the middle of a file written over. */
+        /** Overwrites bytes within a file. */
         EDIT,
-        /** A file made longer. */
         APPEND,
-        /** A file made shorter. */
         TRUNCATE,
-        /** A new file. */
         ADD,
-        /** A file deleted. */
         DELETE,
-        /** A file given another name. */
         RENAME,
-        /** A folder given another name. */
         RENAME_FOLDER,
-        /** A second name for a file. */
         HARD_LINK,
-        /** A new symbolic link. */
         SYMLINK,
-        /** An extended attribute. */
+        /** Sets an extended attribute. */
         XATTR,
-        /** Another mode. */
+        /** Changes the permission bits. */
         MODE,
-        /** Another time, the bytes unchanged. */
+        /** Changes only the modification time. */
         TOUCH
     }
 
     /**
-     * Does a day's work: about one file in {@code oneIn} is touched, and each kind of change happens
+     * Applies random changes: about one file in {@code oneIn} is touched, and each kind of change happens
      * at least once where the tree allows it.
      *
      * @return what was done, in order
@@ -155,7 +145,7 @@ public final class TreeMutator {
         }
     }
 
-    /** What this user may change, sorted: the same on every machine. */
+    /** Lists the writable files, or else folders, sorted so that the order is the same on every machine. */
     private List<Path> listed(boolean files) throws IOException {
         List<Path> found = new ArrayList<>();
         Files.walkFileTree(
@@ -190,7 +180,7 @@ public final class TreeMutator {
         return found;
     }
 
-    /** A file that no earlier change of this day has touched, while there are such. */
+    /** Removes and returns a random file, so that it is changed only once. The last file stays in the list. */
     private Path take(List<Path> files) {
         int index = random.nextInt(files.size());
         if (files.size() == 1) {
