@@ -89,9 +89,9 @@ final class ChaosRun {
         run.operator().awaitRecovery(false);
     }
 
-    /** They are made also on a cluster that has not recovered, since they may show why. */
+    /** Makes the final reads, even on a cluster that has not recovered, since they may show why. */
     private void finalReads() throws InterruptedException {
-        // Before the wait for replication, which is no part of an outage.
+        // Before the wait for replication, which does not count as part of an outage.
         finalReads(Workload.RECOVERY);
         if (interruptions.isEmpty()) {
             attempt(() -> run.operator().awaitRecovery(true));

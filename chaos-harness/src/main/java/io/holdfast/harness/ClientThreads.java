@@ -17,7 +17,7 @@ final class ClientThreads {
     private final List<Thread> threads = new ArrayList<>();
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    /** @param crashes told of a client that ends by an error of the harness */
+    /** @param onCrash notified when a client ends because of a harness error */
     ClientThreads(long seed, Consumer<String> crashes) {
         this.seed = seed;
         this.crashes = crashes;
@@ -45,7 +45,7 @@ final class ClientThreads {
             try {
                 client.step().run(random);
             } catch (OperationFailed skipped) {
-                // No node is active, so there is nobody to ask.
+                // No node is active; skip this step.
             }
         } while (!stopped.await(random.nextLong(pause / 2, pause * 3 / 2), TimeUnit.MILLISECONDS));
     }

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Plays runs one after another and saves their results. A cluster is used again while its runs are valid. */
+/** Executes runs one after another and saves their results. A cluster is reused while its runs are valid. */
 final class RunSeries implements AutoCloseable {
     private final Path results;
     private final Consumer<String> progress;

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 /**
  * Everything that defines a run.
  *
- * @param minutes for how long faults are injected at least
+ * @param minutes the minimum time for which faults are injected
  */
 record RunSpec(
         Layout layout,
@@ -43,7 +43,6 @@ record RunSpec(
                 bug);
     }
 
-    /** Short enough for a folder. */
     String name() {
         String what =
                 bug.map(Names::of)
@@ -54,7 +53,7 @@ record RunSpec(
         return Names.of(layout) + "-" + what + "-" + seed;
     }
 
-    /** The command that repeats it. */
+    /** Returns the command line that repeats this run. */
     String command() {
         return "ops/chaos --workload "
                 + (workloads.size() == Workload.values().length

@@ -22,7 +22,7 @@ enum Suite {
     MATRIX("every fault in a run of its own, with all workloads"),
     BUGS("each planted bug; passes when all are found");
 
-    /** Shorter than one turn of the faults, so a run ends when each has had its effect. */
+    /** Shorter than one pass through the faults, so a run ends as soon as each fault has been injected. */
     private static final double MIN_MINUTES = 0.1;
 
     private final String description;
@@ -70,7 +70,7 @@ enum Suite {
                                     faults("task-kill,task-partition"),
                                     seed,
                                     MIN_MINUTES));
-            // The clock comes last, because it needs a cluster of its own.
+            // The clock fault comes last, because it needs a cluster of its own.
             case MATRIX ->
                     matrixFaults.stream()
                             .sorted(Comparator.comparing(choice -> choice.fault() == Fault.CLOCK))

@@ -23,7 +23,7 @@ public enum PlantedBug {
         return description;
     }
 
-    /** Returns a jar in this folder for a server's {@code -javaagent}. */
+    /** Compiles the bug into a jar in this folder, for a server's {@code -javaagent}. */
     public Path compile(Path folder) throws IOException {
         return SourcePatch.compile(patches(), folder);
     }
@@ -44,8 +44,8 @@ public enum PlantedBug {
                                     "storage/service/StorageService.java",
                                     "check.accept(",
                                     "check.acceptStale("));
-            // The promise is saved late, so DR reads its log first. The pause after that stands
-            // for a large log.
+            // The promise is saved late, so DR reads its log first. The pause after that simulates
+            // a large log.
             case ACK_WITHOUT_PROMISE ->
                     List.of(
                             new SourcePatch(
@@ -78,7 +78,7 @@ public enum PlantedBug {
                                     "node/retention/GcScheduler.java",
                                     "marks.stream().anyMatch(Fossils::confirmed)",
                                     "!marks.isEmpty()"));
-            // The pause stands for a slow disk between the two commits.
+            // The pause simulates a slow disk between the two commits.
             case OUTBOX_OUTSIDE_TRANSACTION ->
                     List.of(
                             new SourcePatch(

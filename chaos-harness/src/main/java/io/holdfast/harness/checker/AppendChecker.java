@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Each list ends with every acknowledged element once, no refused one, and in an order that respects real time; every read is a
+ * Checks that each list ends with every acknowledged element once, no refused one, and in an order that respects real time; every read is a
  * prefix of it. A write has one key, so a cycle among writes would show as a wrong order within one list.
  */
 public final class AppendChecker {
@@ -89,7 +89,7 @@ public final class AppendChecker {
         }
     }
 
-    /** On the abandoned side of a fork, a read may go on with elements that were dropped. */
+    /** A read on the abandoned side of a fork may end with elements that the failover dropped. */
     private static boolean isPrefix(
             List<String> read,
             List<String> list,

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A restore gives the bytes that were backed up. A protected backup restores while the other site is lost, and at the end every
+ * Checks that a restore returns the bytes that were backed up. A protected backup restores while the other site is lost, and at the end every
  * acknowledged backup that has not expired restores, is protected, and is intact in both stores.
  */
 public final class BackupChecker {

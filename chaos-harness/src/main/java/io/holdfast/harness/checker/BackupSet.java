@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The acknowledged backups of a history, with the times at which each became protected and was given up. */
+/** The acknowledged backups of a history, with the times at which each became protected and was expired. */
 final class BackupSet {
     private final Map<String, Operation> backups = new LinkedHashMap<>();
     private final Map<String, Long> protectedAt = new HashMap<>();
@@ -27,7 +27,6 @@ final class BackupSet {
         }
     }
 
-    /** By piece. */
     Map<String, Operation> backups() {
         return backups;
     }

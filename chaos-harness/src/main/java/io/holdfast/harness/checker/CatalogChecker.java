@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Each site's catalog lists every protected backup with the bytes that were backed up. At the end both have the same rows, and so
+ * Checks that each site's catalog lists every protected backup with the bytes that were backed up. At the end both have the same rows, and so
  * the same sum, with every acknowledged backup among them.
  */
 public final class CatalogChecker {
@@ -86,7 +86,7 @@ public final class CatalogChecker {
         return findings.result("catalog", reads.size() + " reads; " + String.join(", ", sums));
     }
 
-    /** The end of the last wipe of the read's node; 0 without one. */
+    /** Returns when the last wipe of the read's node ended; 0 if there was none. */
     private static long wipedAt(List<Operation> history, Operation read) {
         return Operation.all(history, OperationType.FAULT).stream()
                 .filter(op ->

@@ -10,7 +10,6 @@ import java.util.List;
  * @param problems why it is not valid, each naming its operations
  */
 public record CheckResult(String name, Verdict verdict, String summary, List<String> problems) {
-    /** Copies the list. */
     public CheckResult {
         problems = List.copyOf(problems);
     }

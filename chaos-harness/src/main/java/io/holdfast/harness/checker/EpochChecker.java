@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * An epoch has one active site and one log, and a node's epoch never falls. Once a site is active in a higher epoch, the old one
- * is not active and acknowledges nothing. The exception is a failover that was forced on a running site, which goes on until it
- * hears of that, and then acknowledges nothing as PROTECTED.
+ * Checks that an epoch has one active site and one log, and that a node's epoch never decreases. Once a site is active in a
+ * higher epoch, the old site is not active and acknowledges nothing. The exception is a failover forced on a running site: that
+ * site continues until it learns of the failover, but acknowledges nothing as PROTECTED.
  */
 public final class EpochChecker {
     private static final long STEP_DOWN_MICROS = 10_000_000;
@@ -89,7 +89,10 @@ public final class EpochChecker {
                 "epochs", healths.size() + " observations in " + activeSince.size() + " epochs");
     }
 
-    /** A call of the other site raises a node's epoch, and so ends its writes, a moment before its role changes. */
+    /**
+     * Allows a short delay: a call from the other site raises a node's epoch, which stops its writes, just before its role
+     * changes.
+     */
     private static void checkSteppingDown(List<Operation> healths, CheckResult.Findings findings) {
         Map<String, Long> since = new HashMap<>();
         for (Operation health : healths) {

@@ -4,7 +4,7 @@ import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationType;
 import java.util.List;
 
-/** No storage or catalog accepts an order of a lower epoch than it has obeyed. */
+/** Checks that no storage or catalog accepts a request from a lower epoch than the highest it has seen. */
 public final class FencingChecker {
     private FencingChecker() {}
 

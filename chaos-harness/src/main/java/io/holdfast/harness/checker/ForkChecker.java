@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Every acknowledged write of any workload is in effect at the end, or in the reconcile report of its fork. A report has nothing
- * else, and no PROTECTED write is left behind.
+ * Checks that every acknowledged write is in effect at the end, or is listed in the reconcile report of its fork. A report must
+ * list nothing else, and no PROTECTED write may be dropped.
  */
 public final class ForkChecker {
     private static final Comparator<Operation> LOG_ORDER =

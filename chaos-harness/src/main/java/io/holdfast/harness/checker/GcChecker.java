@@ -8,16 +8,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Garbage is collected, and a sweep deletes no more frames than two marks of its epoch have found. {@link BackupChecker} sees the
+ * Checks that garbage is collected, and that a sweep deletes no more frames than two marks of its epoch have found. {@link BackupChecker} sees the
  * loss that a breach of this rule can cause; this checker sees the breach also when nothing was lost.
  */
 public final class GcChecker {
-    /** The credit for a mark whose count is unknown. */
+    /** The frame count assumed for a mark whose real count is unknown. */
     private static final long ANY = Integer.MAX_VALUE;
 
     private GcChecker() {}
 
-    /** The frames of one store, in one epoch. */
+    /** The counts of marked frames of one store in one epoch. */
     private static final class Fossils {
         long markedOnce;
         long markedTwice;

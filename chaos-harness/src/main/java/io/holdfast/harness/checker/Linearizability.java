@@ -38,7 +38,7 @@ final class Linearizability {
                 return Verdict.UNKNOWN;
             }
             Configuration<S> now = open.pop();
-            // No call can come next that started after another remaining one had ended.
+            // The next call must have started before every remaining call ended.
             long deadline = Call.NEVER;
             for (int i = now.done().nextClearBit(0);
                     i < calls.size();

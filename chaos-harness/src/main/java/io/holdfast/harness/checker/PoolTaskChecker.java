@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Each fault that aims at a pool's task has hit a running one, and the task's work was completed afterwards. */
+/** Checks that each fault aimed at a pool task has hit a running task, and that the task's work was completed afterwards. */
 public final class PoolTaskChecker {
     private PoolTaskChecker() {}
 

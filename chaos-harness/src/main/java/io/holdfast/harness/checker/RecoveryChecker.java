@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.OptionalDouble;
 import java.util.function.Function;
 
-/** After a fault, within a minute without further ones, the cluster acknowledges a write and completes a restore. */
+/** Checks that the cluster acknowledges a write and completes a restore within the first fault-free minute after each fault. */
 public final class RecoveryChecker {
     private static final long LIMIT_MICROS = 60_000_000;
 
@@ -35,7 +35,7 @@ public final class RecoveryChecker {
                                 longest(times, one -> OptionalDouble.of(one.rpo()))));
     }
 
-    /** The end of the first minute without a fault after this one. */
+    /** Returns the end of the first fault-free minute after this fault. */
     private static long deadline(Operation fault, List<Operation> history) {
         long deadline = fault.end() + LIMIT_MICROS;
         for (Operation other : Operation.all(history, OperationType.FAULT)) {

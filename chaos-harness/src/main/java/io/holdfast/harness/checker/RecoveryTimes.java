@@ -20,7 +20,7 @@ public record RecoveryTimes(
         OptionalDouble restore,
         OptionalDouble backup,
         double rpo) {
-    /** One for each fault. */
+    /** Returns the recovery times of each fault in the history. */
     public static List<RecoveryTimes> of(List<Operation> history) {
         List<Operation> faults = Operation.ok(history, OperationType.FAULT);
         List<Operation> writes = Operation.ok(history, OperationType.WRITE);

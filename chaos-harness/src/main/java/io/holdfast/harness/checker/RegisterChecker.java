@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Writes, compare-and-sets and the final read of each register are linearizable. Other reads may be stale, since a node that
+ * Checks that the writes, compare-and-sets and final read of each register are linearizable. Other reads may be stale, since a node that
  * cannot reach the leader answers from its own state, but they show only what was written.
  */
 public final class RegisterChecker {

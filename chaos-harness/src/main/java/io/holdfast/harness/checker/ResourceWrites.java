@@ -25,7 +25,7 @@ final class ResourceWrites {
         }
     }
 
-    /** The operations of this type on each key, of the clients whose names begin so. */
+    /** Groups the operations of a type by key, for the clients whose names have the prefix. */
     Map<String, List<Operation>> byKey(OperationType type, String clients) {
         return Operation.all(history, type).stream()
                 .filter(op -> op.client().startsWith(clients))
@@ -38,29 +38,29 @@ final class ResourceWrites {
         return !forkIndexes.isEmpty();
     }
 
-    /** Whether it was acknowledged beyond a fork, at whatever level. */
+    /** Whether the write was acknowledged beyond a fork, PROTECTED or not. */
     boolean isBeyondFork(Operation write) {
         return write.isOk()
                 && write.number("index")
                         > forkIndexes.getOrDefault(write.text("lineage"), Long.MAX_VALUE);
     }
 
-    /** Whether it was acknowledged, and then rightly dropped. */
+    /** Whether the write was acknowledged as UNPROTECTED and legitimately dropped by a failover. */
     boolean isDropped(Operation write) {
         return isBeyondFork(write) && write.text("level").equals("UNPROTECTED");
     }
 
-    /** Whether it was acknowledged and must still be in effect. */
+    /** Whether the write was acknowledged and must still be in effect. */
     boolean isKept(Operation write) {
         return write.isOk() && !isDropped(write);
     }
 
-    /** Whether it may be on the abandoned side of a fork. */
+    /** Whether the write may be on the abandoned side of a fork. */
     boolean mayBeDropped(Operation write) {
         return isDropped(write) || (hasForks() && write.outcome() == Outcome.UNKNOWN);
     }
 
-    /** The final read; empty, with a doubt, if it or the report of a fork is missing. */
+    /** Returns the final read. If it or a fork's reconcile report is missing, records a doubt and returns empty. */
     Optional<Operation> finalRead(CheckResult.Findings findings) {
         for (Operation failover : Operation.all(history, OperationType.FAILOVER)) {
             String from = failover.text("fromLineage");

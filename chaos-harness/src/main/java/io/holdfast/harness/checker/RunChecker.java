@@ -12,7 +12,7 @@ public final class RunChecker {
 
     private RunChecker() {}
 
-    /** Each fault was seen to have an effect; a run of harmless ones proves nothing. */
+    /** Checks that each fault had a visible effect; a run of harmless faults proves nothing. */
     public static CheckResult faults(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
         List<Operation> faults = Operation.all(history, OperationType.FAULT);
@@ -29,7 +29,7 @@ public final class RunChecker {
                         + " had an effect");
     }
 
-    /** The cluster recovers from every fault, and a process exits only where that is its documented reaction. */
+    /** Checks that the cluster recovers from every fault, and that a process exits only where that is its documented reaction. */
     public static CheckResult liveness(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
         List<Operation> recoveries = Operation.all(history, OperationType.RECOVER);

@@ -7,7 +7,7 @@ import java.util.List;
 public enum Verdict {
     /** The guarantee was exercised and held. */
     VALID,
-    /** The history is too thin, or too hard, to tell. */
+    /** The history has too little evidence, or is too complex to check. */
     UNKNOWN,
     /** The guarantee was broken. */
     INVALID;

@@ -13,15 +13,15 @@ public final class Await {
 
     private Await() {}
 
-    /** A call that throws while it is too early. */
+    /** A call that throws until its condition is met. */
     public interface Attempt<T> {
         T get() throws OperationFailed, CliDriver.CommandFailed, IOException, InterruptedException;
     }
 
     /**
-     * Returns the first result.
+     * Retries the attempt until it succeeds, and returns its result.
      *
-     * @throws OperationFailed with the last error, when the time is over
+     * @throws OperationFailed with the last error, after the timeout
      */
     public static <T> T result(Duration patience, Attempt<T> attempt)
             throws OperationFailed, IOException, InterruptedException {
@@ -39,7 +39,7 @@ public final class Await {
         }
     }
 
-    /** For use within an attempt. */
+    /** Fails the current attempt with this message unless the condition holds. */
     public static void require(boolean condition, String otherwise) throws OperationFailed {
         if (!condition) {
             throw OperationFailed.certainly(otherwise);

@@ -43,7 +43,6 @@ public final class BackupClient {
     private final Path files;
     private final Set<String> live = ConcurrentHashMap.newKeySet();
 
-    /** By piece, the backed-up client. */
     private final Map<String, String> machines = new ConcurrentHashMap<>();
 
     private final Set<String> shownProtected = ConcurrentHashMap.newKeySet();
@@ -55,7 +54,7 @@ public final class BackupClient {
         this.files = files;
     }
 
-    /** An empty folder on the client. */
+    /** Creates an empty folder on the client. */
     public Path newFolder() throws IOException {
         return Files.createTempDirectory(files, "folder");
     }
@@ -193,7 +192,7 @@ public final class BackupClient {
         return shownProtected.contains(piece);
     }
 
-    /** A restore that a fault may prevent. */
+    /** Attempts a restore, which is allowed to fail under a fault. */
     public Operation restore(String client, String piece)
             throws OperationFailed, InterruptedException {
         String node = monitor.activeNode();
@@ -276,7 +275,6 @@ public final class BackupClient {
                 });
     }
 
-    /** Expires a backup. */
     public Operation expire(String client, String piece)
             throws OperationFailed, InterruptedException {
         String node = monitor.activeNode();
@@ -303,7 +301,7 @@ public final class BackupClient {
         return op;
     }
 
-    /** Expires all backups, unrecorded, so that the next run starts with none. */
+    /** Expires all backups without recording it in the history, so that the next run starts with none. */
     public void expireAll() throws OperationFailed, IOException, InterruptedException {
         Await.result(
                 SiteOperator.PATIENCE,
@@ -323,13 +321,13 @@ public final class BackupClient {
         ClusterMachines.run("rm", "-rf", files.toString());
     }
 
-    /** Reads all stores to their end, unrecorded. */
+    /** Verifies all stores completely, without recording it in the history. */
     public VerificationView verify(boolean heal)
             throws OperationFailed, IOException, InterruptedException {
         return verify(new Requests.Verify(UUID.randomUUID(), null, heal));
     }
 
-    /** The same for a verification that may have begun. */
+    /** Starts or resumes the given verification, and waits for its end. */
     public VerificationView verify(Requests.Verify request)
             throws OperationFailed, IOException, InterruptedException {
         return Await.result(
@@ -350,7 +348,7 @@ public final class BackupClient {
         }
     }
 
-    /** Of the names and bytes of a folder's files. */
+    /** Hashes the names and contents of a folder's files. */
     private static String hash(Path folder) throws IOException {
         Hasher hasher = Hashing.sha256().newHasher();
         for (Path file : list(folder)) {

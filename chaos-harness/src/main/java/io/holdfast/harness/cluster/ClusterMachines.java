@@ -25,10 +25,10 @@ public final class ClusterMachines implements AutoCloseable {
     /** The size of a server's disk, which is a sparse file. */
     public static final int DISK_MEGABYTES = 2048;
 
-    /** These servers are killed before the optimising compiler pays. Containers keep the shipped options. */
+    /** These servers are killed before the optimizing compiler pays off. Containers keep the shipped options. */
     private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
 
-    /** Garbage is collected within seconds, not days. */
+    /** Makes the servers collect garbage within seconds instead of days. */
     private static final String COLLECTION =
             """
             collection:
@@ -45,7 +45,7 @@ public final class ClusterMachines implements AutoCloseable {
     private final Optional<Path> bugJar;
     private final Map<String, Host> hosts = new LinkedHashMap<>();
 
-    /** An agent has no disk of its own. */
+    /** A machine; {@code disk} is empty for an agent. */
     private record Host(Site site, List<String> addresses, Optional<PowerLossDisk> disk) {}
 
     ClusterMachines(ClusterSpec spec, Path folder)
@@ -86,16 +86,16 @@ public final class ClusterMachines implements AutoCloseable {
         run("sync", "-f", data.toString());
         List<String> program = new ArrayList<>(programs.server(node, SHORT_LIVED));
         if (bugJar.isPresent()) {
-            // In the node's folder, which a container sees too. An AOT cache does not fit a JVM
-            // with an agent.
+            // The jar goes into the node's folder, which a container also sees. An AOT cache cannot
+            // be used with a Java agent.
             program.add(
                     1,
                     "-javaagent:"
                             + Files.copy(bugJar.get(), config.resolveSibling("planted-bug.jar")));
             program.removeIf(option -> option.startsWith("-XX:AOTCache="));
         }
-        // Linux shares the processors between sessions. In a common one, the busy threads of the
-        // other machines would starve the one thread of a server that starts.
+        // Linux divides CPU time between sessions. In a shared session, the other machines' busy
+        // threads would starve the single thread of a starting server.
         program.addFirst("setsid");
         backend.add(new ClusterBackend.Machine(node, addresses, data, program));
         if (spec.clocks()) {
@@ -147,7 +147,7 @@ public final class ClusterMachines implements AutoCloseable {
         return where(host -> host.disk().isPresent());
     }
 
-    /** The one with the site's catalog comes first. */
+    /** Returns a site's servers, starting with the one that has the catalog. */
     public List<String> servers(Site site) {
         return where(host -> host.site() == site && host.disk().isPresent());
     }
@@ -205,8 +205,8 @@ public final class ClusterMachines implements AutoCloseable {
         }
         try {
             if (spec.backend() == ClusterSpec.Backend.NAMESPACES) {
-                // The switch is in this process's own namespace, where the next cluster makes its
-                // own.
+                // The bridge is in this process's own namespace, where the next cluster creates a
+                // new one.
                 run(
                         "sh",
                         "-c",

@@ -163,12 +163,11 @@ public final class ClusterUnderTest implements AutoCloseable {
         return cli;
     }
 
-    /** The operator's certificate and key. */
     public TlsMaterial operator() {
         return operator;
     }
 
-    /** The nodes that an operator's context lists: neither the witness nor a mere storage node. */
+    /** Returns the nodes that an operator's context lists: all but the witness and storage-only nodes. */
     public List<String> apiNodes() {
         return Stream.concat(profile.local().stream(), profile.dr().stream()).toList();
     }

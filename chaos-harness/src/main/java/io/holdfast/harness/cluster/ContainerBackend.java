@@ -32,10 +32,10 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
 
 /**
- * Machines as containers of the shipped images, by Testcontainers; each /16, so each site, is a network
- * of its own. A machine is a container that only holds its addresses; every start of its program is
- * another one, with the image's own entry point and user. Of a command line of {@link ProgramCommandLines} the
- * arguments count, and faults; no other program runs here. Needs {@code ops/packaging/with-images}.
+ * Runs machines as containers of the shipped images, with Testcontainers. Each site (a /16) is a separate network. A machine is
+ * an idle container that holds its addresses; each start of its program creates another container, with the image's own entry
+ * point and user. Only the arguments and the Java agent of a {@link ProgramCommandLines} command are used, and only servers and
+ * agents can run. Needs {@code ops/packaging/with-images}.
  */
 public final class ContainerBackend implements ClusterBackend {
     private static final int NODE_USER = 6543;
@@ -73,10 +73,10 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     /**
-     * No machines yet.
+     * Creates a backend without machines.
      *
-     * @param work folder for logs
-     * @param clientFiles the folder that agents see besides their own; a server sees its own alone
+     * @param workFolder the folder for logs
+     * @param clientFiles mounted into agents, besides their own folder; a server sees only its own
      */
     public ContainerBackend(Path work, Path clientFiles) throws IOException {
         String engine = System.getenv("HOLDFAST_ENGINE_PID");
@@ -161,8 +161,8 @@ public final class ContainerBackend implements ClusterBackend {
         }
         boolean server = program.get(config - 1).equals("server");
         Path seen = Objects.requireNonNull(Path.of(program.get(config + 1)).getParent());
-        // With AOTMode=on a JVM does not start unless the image's cache fits. No cache fits a Java
-        // agent.
+        // With AOTMode=on, the JVM fails to start unless the image's cache is usable. No cache
+        // works with a Java agent.
         String options =
                 program.stream()
                         .filter(word -> word.startsWith("-javaagent:"))
@@ -196,7 +196,7 @@ public final class ContainerBackend implements ClusterBackend {
                     @Override
                     public StartupStatus checkStartupState(DockerClient client, String id) {
                         return StartupStatus
-                                .SUCCESSFUL; // an early end is for the supervisor to see
+                                .SUCCESSFUL; // the supervisor detects an early exit
                     }
                 });
     }
@@ -226,7 +226,7 @@ public final class ContainerBackend implements ClusterBackend {
         }
     }
 
-    /** Takes away the container of a program, and keeps its log. */
+    /** Removes a program's container, after saving its log. */
     private void discard(Host host) {
         host.wanted = false;
         if (host.program != null) {
@@ -244,7 +244,7 @@ public final class ContainerBackend implements ClusterBackend {
             try {
                 docker.killContainerCmd(id).exec();
             } catch (ConflictException endedMeanwhile) {
-                // As wished.
+                // The container has already stopped.
             }
         }
         ids.forEach(this::awaitEnd);
@@ -350,7 +350,7 @@ public final class ContainerBackend implements ClusterBackend {
         return all.subList(Math.max(0, all.size() - lines), all.size());
     }
 
-    /** {@inheritDoc} A copy of it as it is now. */
+    /** {@inheritDoc} The file is a snapshot of the container's log. */
     @Override
     public synchronized Optional<Path> log(String machine) {
         Host host = host(machine);

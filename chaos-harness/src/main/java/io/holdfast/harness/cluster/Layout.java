@@ -26,7 +26,7 @@ public enum Layout {
         return ClusterLayout.of(profile);
     }
 
-    /** The nodes that are only a storage. */
+    /** Returns the nodes that run only a storage service. */
     List<String> storageNodes() {
         return this == POOL ? List.of("l4", "l5") : List.of();
     }

@@ -80,9 +80,9 @@ public final class NodeMonitor {
     }
 
     /**
-     * A node that takes writes in the highest epoch in which any does.
+     * Returns a writable node, preferring the highest epoch.
      *
-     * @throws OperationFailed if there is none
+     * @throws OperationFailed if no node is writable
      */
     public String activeNode() throws OperationFailed {
         return cluster.apiNodes().stream()

@@ -43,7 +43,7 @@ public final class PoolProbe implements AutoCloseable {
         this.contexts = WireCodec.contexts(identity.identity().cluster(), () -> epoch);
     }
 
-    /** Who is in a member's grid, and which tasks run on it. */
+    /** Returns a member's view of the grid, and the tasks that run on that member. */
     public GridStanding grid(String member) throws OperationFailed {
         try {
             return PoolGrpc.newBlockingStub(channel(member))
@@ -55,7 +55,6 @@ public final class PoolProbe implements AutoCloseable {
         }
     }
 
-    /** The id of a member's store. */
     public UUID store(String member) throws RemoteException {
         return new StorageClient(channel(member), contexts, StorageClient.Options.DEFAULT)
                 .status()

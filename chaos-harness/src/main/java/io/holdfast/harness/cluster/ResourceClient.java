@@ -122,7 +122,7 @@ public final class ResourceClient {
                         });
     }
 
-    /** Deletes this run's keys, unrecorded, so that they do not slow down the next run. */
+    /** Deletes this run's keys without recording it in the history, so that they do not slow down the next run. */
     public void deleteAll() throws OperationFailed, IOException, InterruptedException {
         Await.result(
                 SiteOperator.PATIENCE,
@@ -141,7 +141,7 @@ public final class ResourceClient {
         return byKey;
     }
 
-    /** The key of a resource of this run. */
+    /** Returns the key for a resource name; empty if the resource is not from this run. */
     Optional<String> keyOf(String name) {
         return name.startsWith(prefix)
                 ? Optional.of(name.substring(prefix.length()))

@@ -14,8 +14,8 @@ public record RunContext(
         ResourceClient resources,
         BackupClient backups) {
     public static RunContext of(ClusterUnderTest cluster, History history) throws IOException {
-        // Its name keeps this run's resources and files apart from those of earlier runs on the
-        // cluster.
+        // The folder's unique name separates this run's resources and files from those of earlier
+        // runs.
         Path files = Files.createTempDirectory(cluster.machines().clientFiles(), "run");
         NodeMonitor monitor = new NodeMonitor(cluster, history);
         ResourceClient resources =

@@ -21,7 +21,7 @@ public final class SiteOperator {
     /** How long the cluster may take to recover, or to carry out an order. */
     public static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    /** For an operation that repeats its calls for that long. */
+    /** The timeout of an operation that retries its calls for {@link #RECOVERY_TIMEOUT}. */
     public static final Duration TIMEOUT = PATIENCE.plusSeconds(40);
 
     private static final String NAME = "operator";
@@ -87,7 +87,7 @@ public final class SiteOperator {
      * Makes the passive site active.
      *
      * @param before the status before the fault
-     * @param alive whether the active site still runs, which takes force
+     * @param oldSiteAlive whether the active site still runs, which requires a forced failover
      */
     public Operation failover(StatusView before, boolean alive)
             throws OperationFailed, InterruptedException {
@@ -122,7 +122,7 @@ public final class SiteOperator {
                 });
     }
 
-    /** Records the report on the site that a failover left, once that is back, and signs it. */
+    /** Waits for the old site to return after a failover, then records and signs its reconcile report. */
     public void reconcile(Operation failover) throws OperationFailed, InterruptedException {
         awaitRecovery(false);
         String lineage = failover.text("fromLineage");
@@ -156,7 +156,7 @@ public final class SiteOperator {
                 });
     }
 
-    /** Makes a site active by a planned switchover, unless it is. */
+    /** Makes a site active by a planned switchover, unless it already is. */
     public Operation switchover(Site to) throws OperationFailed, InterruptedException {
         return perform(
                 OperationType.SWITCHOVER,
@@ -188,7 +188,6 @@ public final class SiteOperator {
         return op;
     }
 
-    /** The other one of the two sites that hold backups. */
     public static Site other(Site site) {
         return site == Site.LOCAL ? Site.DR : Site.LOCAL;
     }

@@ -24,7 +24,7 @@ record DiskFaults(RunContext run, Targets targets) {
     private static final int ROTTING_BYTES = 6 << 20;
     private static final int CANARY_BYTES = 4096;
 
-    /** A refused fallocate keeps what it got; the last blocks go only to a real write. */
+    /** A failed fallocate keeps the blocks it allocated; only a real write takes the last free blocks. */
     private static final String FILL =
             "fallocate -l "
                     + ClusterMachines.DISK_MEGABYTES

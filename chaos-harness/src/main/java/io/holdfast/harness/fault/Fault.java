@@ -54,7 +54,7 @@ public enum Fault {
 
     private static final String TASKS = "mark scrub verify rebalance";
 
-    /** Which faults overlap: one on the network with one on processes. The others need a cluster in SYNC. */
+    /** Which faults may overlap: a NETWORK fault with a PROCESS fault. An ALONE fault needs a cluster in SYNC. */
     enum Scope {
         NETWORK,
         PROCESS,
@@ -83,12 +83,12 @@ public enum Fault {
         return description;
     }
 
-    /** Whether it aims at the tasks of a pool. */
+    /** Whether the fault targets the tasks of a storage pool. */
     public boolean needsPool() {
         return this == TASK_KILL || this == TASK_PARTITION;
     }
 
-    /** Whether a node that it hits may exit by itself, as it does when it cannot write or has stood still for a minute. */
+    /** Whether an affected node may exit by itself, as it does when it cannot write or was paused for a minute. */
     boolean mayCauseExit() {
         return this == FULL_DISK || this == LONG_PAUSE;
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param target empty for all of the fault's targets in turn
  */
 public record FaultChoice(Fault fault, Optional<String> target) {
-    /** @throws IllegalArgumentException with the names that exist */
+    /** @throws IllegalArgumentException listing the valid names */
     public static FaultChoice parse(String text) {
         String[] parts = text.split(":", 2);
         Fault fault = Names.parse(Fault.class, parts[0]);
@@ -26,7 +26,7 @@ public record FaultChoice(Fault fault, Optional<String> target) {
         return new FaultChoice(fault, parts.length == 2 ? Optional.of(parts[1]) : Optional.empty());
     }
 
-    /** One choice for each target of a fault that needs a pool, so that a run has them all; any other as it is. */
+    /** Expands a pool fault into one choice per target, so that a run covers them all. Returns any other fault unchanged. */
     public List<FaultChoice> expanded() {
         return fault.needsPool()
                 ? targets().stream().map(one -> new FaultChoice(fault, Optional.of(one))).toList()

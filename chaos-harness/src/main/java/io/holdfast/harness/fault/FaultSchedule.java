@@ -13,10 +13,10 @@ import java.util.SplittableRandom;
 /** The rounds of faults of a run, which depend on its seed alone. Faults take turns, and so do each fault's targets. */
 final class FaultSchedule {
     /**
-     * One injection.
+     * One planned injection.
      *
-     * @param hold how long it lasts, before the round's next fault is added or all are healed
-     * @param seed of the fault's own choices
+     * @param duration how long it lasts before the round's next fault is added, or all are healed
+     * @param seed for the fault's own random choices
      */
     record PlannedFault(Fault fault, String target, Duration hold, long seed) {}
 
@@ -73,9 +73,9 @@ final class FaultSchedule {
                 switch (choice.fault()) {
                     case LONG_PAUSE -> Duration.ofSeconds(70);
                     case BIT_ROT, WIPE -> Duration.ofSeconds(1);
-                    // The operator acts at once.
+                    // The operator reacts to these faults at once.
                     case SITE_LOSS, SERVER_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
-                    // They last until the grid has noticed.
+                    // These faults last until the grid has detected them.
                     case TASK_KILL, TASK_PARTITION -> Duration.ZERO;
                     default -> Duration.ofMillis(random.nextInt(3000, longestHoldSeconds * 1000));
                 };

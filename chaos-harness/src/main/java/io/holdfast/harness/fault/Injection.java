@@ -7,12 +7,12 @@ import java.util.List;
 /**
  * A fault that is in effect.
  *
- * @param machines those that it has hit
+ * @param machines the affected machines
  */
 record Injection(List<String> machines, Healing healing) {
     /** Ends a fault. */
     interface Healing {
-        /** Returns how the fault was seen to have an effect; empty if it had none. */
+        /** Heals the fault, and returns evidence of its effect; empty if it had none. */
         String heal() throws OperationFailed, IOException, InterruptedException;
     }
 }

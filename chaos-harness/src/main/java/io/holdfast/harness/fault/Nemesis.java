@@ -32,7 +32,7 @@ public final class Nemesis {
     }
 
     /**
-     * Plays rounds until the time is over and each fault has had one. All are healed when it returns.
+     * Runs rounds until the time is over and each fault has had one. All are healed when it returns.
      *
      * @throws OperationFailed if the cluster does not recover, which leaves it unfit for further rounds
      */
@@ -42,8 +42,8 @@ public final class Nemesis {
             Thread.sleep(duration);
             return;
         }
-        // Some faults outlast the wait for the other site, and with a witness the wait for a
-        // takeover.
+        // Long enough that some faults outlast the acknowledgement timeout and, with a witness, the
+        // automatic failover's delay.
         FaultSchedule schedule =
                 new FaultSchedule(
                         faults, seed, run.cluster().spec().layout() == Layout.WITNESS ? 22 : 14);
@@ -56,7 +56,7 @@ public final class Nemesis {
         }
     }
 
-    /** Injects the first fault, plays the others while it lasts, and heals it. */
+    /** Injects the first fault, runs the others while it lasts, and heals it. */
     private void playRound(List<PlannedFault> faults, StatusView status)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
         if (faults.isEmpty()) {

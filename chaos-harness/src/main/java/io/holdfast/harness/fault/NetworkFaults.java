@@ -25,7 +25,7 @@ record NetworkFaults(ClusterMachines machines, Targets targets) {
         return cut(alone, targets.rest(alone));
     }
 
-    /** With two servers, the agents are the bridge. */
+    /** Partitions the servers into two groups that one remaining server reaches. With two servers, only the agents reach both. */
     Injection bridge() throws IOException {
         List<String> servers = new ArrayList<>(machines.servers());
         Collections.shuffle(servers, targets.random());
@@ -91,7 +91,7 @@ record NetworkFaults(ClusterMachines machines, Targets targets) {
         }
     }
 
-    /** Returns how many packets were dropped. */
+    /** Removes the drop rules, and returns how many packets they dropped. */
     private long unfilter(List<String> receivers) throws IOException, InterruptedException {
         long packets = 0;
         for (String receiver : receivers) {

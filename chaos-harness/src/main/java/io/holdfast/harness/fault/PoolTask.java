@@ -28,10 +28,10 @@ import java.util.regex.Pattern;
 
 /** One kind of a pool's task: how to make it run on a member for long enough, and how to see that its work was done. */
 interface PoolTask {
-    /** Makes it run soon. Called again if a fault has missed it. */
+    /** Causes the task to run soon. Called again if a fault has missed the task. */
     void start() throws OperationFailed, IOException, FaultUnavailable, InterruptedException;
 
-    /** Waits until the work is done that a fault has interrupted at that time. */
+    /** Waits until the work that was interrupted at the given time is complete. */
     void awaitComplete(Instant interrupted)
             throws OperationFailed, IOException, InterruptedException;
 
@@ -50,7 +50,10 @@ interface PoolTask {
         };
     }
 
-    /** The leader orders marks every few seconds. Each first asks the other members, so a slow link makes it last. */
+    /**
+     * A garbage collection mark, which the leader starts every few seconds. It first queries the other members, so a slow link
+     * prolongs it.
+     */
     record Mark(RunContext run, PoolProbe probe, String victim, String bystander)
             implements PoolTask {
         @Override
@@ -87,7 +90,7 @@ interface PoolTask {
         }
     }
 
-    /** A small store is scrubbed every half minute by itself. Only its checkpoint file tells when it was last read to its end. */
+    /** A scrub, which a small store runs every half minute. Only its checkpoint file shows when the last one finished. */
     record Scrub(RunContext run, String victim) implements PoolTask {
         private static final Pattern THROUGH = Pattern.compile("through ([0-9]+)");
 
@@ -121,7 +124,7 @@ interface PoolTask {
         }
     }
 
-    /** The interrupted verification must end, and may call a store whole only if it has read some of it. */
+    /** A verification. When interrupted it must still end, and must not report a store as intact without reading any of it. */
     record Verify(RunContext run, Requests.Verify request) implements PoolTask {
         @Override
         public void start() throws OperationFailed {
@@ -130,7 +133,7 @@ interface PoolTask {
                 try {
                     var _ = run.cluster().api(leader).verify(request);
                 } catch (ApiException _) {
-                    // The task is then not seen to run.
+                    // The fault then finds no running task.
                 }
             });
         }
@@ -148,7 +151,7 @@ interface PoolTask {
         }
     }
 
-    /** The bystander leaves, slowly at first. Afterwards it joins again with a new store. */
+    /** A rebalance, caused by removing the bystander from the pool at a low move rate. It later rejoins with a new store. */
     record Rebalance(RunContext run, PoolProbe probe, String leaver) implements PoolTask {
         private static final String SLOW = "300kB";
         private static final String USUAL = "50MB";

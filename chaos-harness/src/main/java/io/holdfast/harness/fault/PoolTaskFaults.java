@@ -25,8 +25,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Kills or cuts off a pool member while a task runs on it. A kill has hit if the member's last answer showed the task, a cut if its
- * first answer behind the cut does. One instance serves one run.
+ * Kills or partitions a pool member while a task runs on it. A kill counts as a hit if the member's last status showed the
+ * task; a partition, if its first status afterwards does. One instance serves one run.
  */
 final class PoolTaskFaults {
     private static final String CLIENT = "nemesis";
@@ -34,7 +34,7 @@ final class PoolTaskFaults {
     private static final Duration POLL = Duration.ofMillis(5);
     private static final Duration COMPLETION = Duration.ofMinutes(8);
 
-    /** A member's third of these takes three seconds to scrub. */
+    /** Enough data that one member's third of it takes three seconds to scrub. */
     private static final int BALLAST_BACKUPS = 3;
 
     private static final int BALLAST_BYTES = 24 << 20;
@@ -124,7 +124,7 @@ final class PoolTaskFaults {
             if (fault == Fault.TASK_KILL) {
                 run.machines().backend().kill(List.of(victim));
             } else {
-                // A verification can end in the time that the cut takes.
+                // Pause first: a verification could finish while the partition is being set up.
                 run.machines().backend().pause(List.of(victim));
             }
         } finally {
@@ -134,7 +134,11 @@ final class PoolTaskFaults {
         return fault == Fault.TASK_KILL ? last.get() : cutOff(kind, probe, victim, targets);
     }
 
-    /** Cuts a paused member off, and lets it go on. @return the task, if its first answer from behind the cut shows it */
+    /**
+     * Partitions a paused member from the others, and resumes it.
+     *
+     * @return the task, if the member's first status afterwards shows it
+     */
     private Optional<RunningTask> cutOff(
             String kind, PoolProbe probe, String victim, Targets targets)
             throws IOException, InterruptedException {
@@ -167,7 +171,7 @@ final class PoolTaskFaults {
             try {
                 last.set(running(probe.grid(member), kind));
             } catch (OperationFailed _) {
-                // Its last answer stands.
+                // Keep the member's last status.
             }
             try {
                 Thread.sleep(POLL);
@@ -232,7 +236,7 @@ final class PoolTaskFaults {
                         });
     }
 
-    /** A member that was away needs a moment to fetch its share of the newest backups. */
+    /** Waits until all stores verify. A returned member needs a moment to fetch its share of the newest backups. */
     private void awaitWhole() throws OperationFailed, IOException, InterruptedException {
         Await.result(
                 SiteOperator.PATIENCE,

@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Faults of a process and its clock. */
 record ProcessFaults(RunContext run, Targets targets) {
-    /** Within and beyond the five minutes by which clocks may differ. */
+    /** Offsets below and above the allowed clock skew of five minutes. */
     private static final List<Duration> JUMPS =
             List.of(
                     Duration.ofMinutes(3),

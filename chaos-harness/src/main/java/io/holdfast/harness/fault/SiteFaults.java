@@ -21,7 +21,7 @@ record SiteFaults(RunContext run, Targets targets) {
         return run.machines().backend();
     }
 
-    /** What was shown as protected must restore before the lost site is back. */
+    /** Kills the active site. Every protected backup must restore before that site is back. */
     Injection siteLoss() throws IOException, InterruptedException {
         List<String> lost = run.machines().all(targets.active());
         backend().kill(lost);
@@ -42,7 +42,7 @@ record SiteFaults(RunContext run, Targets targets) {
                 });
     }
 
-    /** The client without a stand-in must be backed up and restored by whichever site takes over, and then by the other. */
+    /** Kills the active site's servers. The client without a stand-in must be served by the new site, and again after failback. */
     Injection serverLoss() throws IOException, InterruptedException {
         List<String> lost = run.machines().servers(targets.active());
         backend().kill(lost);

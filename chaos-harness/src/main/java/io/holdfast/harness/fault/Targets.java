@@ -9,9 +9,9 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 
 /**
- * Finds the machines behind a target's name.
+ * Resolves a fault's target name to machines.
  *
- * @param status at the start of the round
+ * @param status the cluster's status at the start of the round
  */
 record Targets(ClusterMachines machines, StatusView status, RandomGenerator random) {
     Site active() {
@@ -41,7 +41,6 @@ record Targets(ClusterMachines machines, StatusView status, RandomGenerator rand
         return List.of(candidates.get(random.nextInt(candidates.size())));
     }
 
-    /** All machines but these. */
     List<String> rest(List<String> some) {
         return except(machines.all(), some);
     }

@@ -66,7 +66,7 @@ public final class History implements AutoCloseable {
             this.invoked = invoked;
         }
 
-        /** Records its outcome. */
+        /** Records the operation's outcome. */
         public Operation complete(Outcome outcome, Map<String, Object> result) {
             Map<String, Object> fields = new HashMap<>(invoked.fields());
             fields.putAll(result);
@@ -90,7 +90,7 @@ public final class History implements AutoCloseable {
         /**
          * Makes the call and records its outcome, which is unknown after the timeout.
          *
-         * @throws IllegalStateException if the call fails in a way that is no answer of the cluster: a bug of the harness
+         * @throws IllegalStateException if the call fails with anything but a cluster error, which is a harness bug
          */
         public Operation perform(Duration timeout, Callable<Map<String, Object>> call)
                 throws InterruptedException {
@@ -112,7 +112,7 @@ public final class History implements AutoCloseable {
         }
     }
 
-    /** Believes the cluster: what it calls refused must never be seen to take effect. */
+    /** Takes the cluster's errors literally: the checkers require that a refused operation never takes effect. */
     private static Outcome outcomeOf(Throwable error) {
         return switch (error) {
             case OperationFailed failed -> failed.outcome();

@@ -12,7 +12,7 @@ public final class Names {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** @throws IllegalArgumentException with the names that exist */
+    /** @throws IllegalArgumentException listing the valid names */
     public static <E extends Enum<E>> E parse(Class<E> type, String name) {
         E[] all = type.getEnumConstants();
         return Arrays.stream(all)

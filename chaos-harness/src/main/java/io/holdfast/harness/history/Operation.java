@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * @param client who invoked it: a workload's name, with a number if it has several clients
  * @param node the machine that was asked; empty for none or several
  * @param start microseconds from the start of the run to the invocation
- * @param end the same to the completion
+ * @param end microseconds from the start of the run to the completion
  * @param fields those that its {@link OperationType} names, and {@code error} unless it is OK
  */
 public record Operation(
@@ -24,12 +24,10 @@ public record Operation(
         long end,
         Outcome outcome,
         Map<String, Object> fields) {
-    /** Copies the map. */
     public Operation {
         fields = Map.copyOf(fields);
     }
 
-    /** The operations of one type. */
     public static List<Operation> all(List<Operation> history, OperationType type) {
         return history.stream().filter(op -> op.type == type).toList();
     }
@@ -70,7 +68,7 @@ public record Operation(
         return texts;
     }
 
-    /** How messages name it, so that it can be found in the history file. */
+    /** Includes the id, so that the operation can be found in the history file. */
     @Override
     public String toString() {
         return "%s #%d (%s%.1f s)"

@@ -9,12 +9,12 @@ public final class OperationFailed extends Exception {
         this.outcome = outcome;
     }
 
-    /** It had no effect. */
+    /** Returns the failure of an operation that certainly had no effect. */
     public static OperationFailed certainly(String message) {
         return new OperationFailed(Outcome.FAILED, message);
     }
 
-    /** It may have had one. */
+    /** Returns the failure of an operation that may have taken effect. */
     public static OperationFailed perhaps(String message) {
         return new OperationFailed(Outcome.UNKNOWN, message);
     }

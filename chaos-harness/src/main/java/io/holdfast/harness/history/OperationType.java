@@ -27,7 +27,7 @@ public enum OperationType {
     GC_RUN,
     /** A node's health: {@code site}, {@code role}, {@code epoch}, {@code writable}. */
     HEALTH,
-    /** An order of an epoch that the storage has left behind: {@code call}, {@code epoch}, {@code obeyed}; {@code accepted}. */
+    /** A request with an outdated epoch: {@code call}, {@code epoch}, {@code obeyed}; {@code accepted}. */
     STALE_ORDER,
     /** A failover: {@code fromEpoch}, {@code fromLineage}, {@code alive} if the old site runs; {@code epoch}, {@code lineage}. */
     FAILOVER,

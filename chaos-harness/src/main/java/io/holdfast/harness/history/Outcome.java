@@ -2,10 +2,10 @@ package io.holdfast.harness.history;
 
 /** How an operation ended. */
 public enum Outcome {
-    /** It took effect. */
+    /** The operation took effect. */
     OK,
-    /** It certainly had no effect. */
+    /** The operation certainly had no effect. */
     FAILED,
-    /** It may have taken effect, or may still do so. */
+    /** The operation may have taken effect, or may still do so. */
     UNKNOWN
 }

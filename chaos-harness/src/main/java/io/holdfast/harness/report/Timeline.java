@@ -155,7 +155,7 @@ final class Timeline {
         }
     }
 
-    /** On a logarithmic scale, over the faults. */
+    /** Draws the operations' latencies on a logarithmic scale, with the faults shaded behind them. */
     String latencies() {
         int bottom = DECADE * (DECADES.size() - 1) + 10;
         Svg svg = new Svg(WIDTH, bottom + AXIS);

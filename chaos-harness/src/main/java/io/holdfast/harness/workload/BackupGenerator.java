@@ -61,7 +61,7 @@ final class BackupGenerator implements Generator {
                     Duration.ofSeconds(3),
                     random -> {
                         backUp(random);
-                        // Two, so that a backlog from a fault shrinks.
+                        // Retire up to two per step, so that a backlog from a fault shrinks.
                         for (int i = 0; i < 2 && pieces.size() > KEPT_PER_CLIENT; i++) {
                             retireOldest();
                         }
@@ -86,7 +86,7 @@ final class BackupGenerator implements Generator {
             TreeMutator.writeRandom(folder.resolve(file), bytes, seed);
         }
 
-        /** No backup is given up before it was protected and has been restored. */
+        /** Expires the oldest backup, but only once it is protected and has been restored. */
         private void retireOldest() throws OperationFailed, InterruptedException {
             String oldest = pieces.getFirst();
             if (backups.isProtected(oldest)
@@ -99,7 +99,7 @@ final class BackupGenerator implements Generator {
 
     @Override
     public void finalReads() throws OperationFailed, IOException, InterruptedException {
-        // First, because a restore would repair what it finds damaged.
+        // Verify first, because a restore would repair the damage that it finds.
         run.history()
                 .invoke("final", OperationType.VERIFY, "", Map.of())
                 .perform(

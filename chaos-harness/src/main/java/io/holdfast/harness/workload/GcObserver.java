@@ -28,8 +28,8 @@ final class GcObserver implements Generator {
 
     @Override
     public List<Client> start() throws OperationFailed, IOException, InterruptedException {
-        // Earlier marks count, since their fossils may be swept in this run. Earlier sweeps may be
-        // of marks no longer listed.
+        // Record earlier marks, since this run may sweep their fossils. Skip earlier sweeps, whose
+        // marks may no longer be listed.
         for (GcView.Run earlier : Await.result(SiteOperator.PATIENCE, this::runs)) {
             if (earlier.work().equals("SWEEP")) {
                 recorded.add(earlier.id());

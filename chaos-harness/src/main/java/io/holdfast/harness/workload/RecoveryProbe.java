@@ -45,7 +45,7 @@ final class RecoveryProbe implements Generator {
                 .isOk();
     }
 
-    /** Ends the outage of the last fault, if the clients stopped before they could. */
+    /** Writes and restores once more, so that the last outage has an end even if the clients stopped during it. */
     @Override
     public void finalReads() throws OperationFailed, IOException, InterruptedException {
         Await.result(

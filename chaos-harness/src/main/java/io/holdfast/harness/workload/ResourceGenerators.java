@@ -35,7 +35,7 @@ final class ResourceGenerators {
         void run(String client, String node, RandomGenerator random) throws InterruptedException;
     }
 
-    /** Writes, and compare-and-sets after a read. */
+    /** Returns clients that either write a register, or read and then compare-and-set it. */
     List<Client> registers() {
         return clients(
                 "register",
@@ -54,7 +54,7 @@ final class ResourceGenerators {
                 });
     }
 
-    /** Appends, each a read and a compare-and-set. */
+    /** Returns clients that append to a list by a read and a compare-and-set. */
     List<Client> lists() {
         return clients(
                 "append",
@@ -74,7 +74,7 @@ final class ResourceGenerators {
                 });
     }
 
-    /** Creates, changes and deletes keys, a few times each, so that most writes decide a final value. */
+    /** Returns clients that create, change and delete keys, only a few times each, so that most writes decide a final value. */
     List<Client> edits() {
         return clients(
                 "fork",

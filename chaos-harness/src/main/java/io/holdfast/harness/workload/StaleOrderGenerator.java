@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Acts as a deposed leader: with a node's certificate, it sends each site orders of an epoch that the site has left behind. The
- * orders change nothing if they pass.
+ * Acts as a deposed leader: with a node's certificate, it sends each site requests with an outdated epoch. The requests change
+ * nothing if they are accepted.
  */
 final class StaleOrderGenerator implements Generator {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
