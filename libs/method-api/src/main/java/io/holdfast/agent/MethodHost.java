@@ -4,13 +4,14 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 
 /**
- * The environment that an agent passes to a new method. The class of the package {@code files} has a public constructor that takes one.
+ * The environment that an agent passes to a new method. The class of the package {@code files} has a public constructor that
+ * takes one.
  *
- * @param version what the method must tell as its version
- * @param dataDir the agent's folder; a method may keep a folder of its own there
- * @param workers threads of a job
+ * @param version the version that the method must report
+ * @param dataDir the agent's folder, in which a method may create a subfolder
+ * @param workers the number of threads per job
  */
 public record MethodHost(String version, Path dataDir, int workers, InstantSource clock) {
-    /** The system property that a child process has: the id of its agent's process. */
+    /** The system property that gives a child process its agent's process id. */
     public static final String AGENT_PID = "holdfast.agent.pid";
 }

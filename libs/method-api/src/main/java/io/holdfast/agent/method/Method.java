@@ -17,8 +17,8 @@ import java.util.UUID;
 /**
  * A backup method: backs up and restores one kind of data. Thread-safe: several jobs use one method at once.
  *
- * <p>{@link #source} and {@link #target} run while the node waits for an answer. They check the order, throw {@code
- * RpcErrors.refused} when it is wrong, and touch nothing. The {@link Transfer} does the work when it is the job's turn.
+ * <p>{@link #source} and {@link #target} run while the node waits for a response. They only validate the order, throwing {@code
+ * RpcErrors.refused} if it is invalid. The returned {@link Transfer} does the work once the job leaves the queue.
  */
 public interface Method {
     /** The name that selects this method, as the first parameter of an identifier. */
@@ -33,10 +33,10 @@ public interface Method {
     /** The parameters that the output of a restore may have. */
     Parameters targetParameters();
 
-    /** Prepares to read what the backup's input names. */
+    /** Validates a backup order, and returns the transfer that reads its source. */
     Transfer source(Backup backup);
 
-    /** Prepares to write what the restore's output names. */
+    /** Validates a restore order, and returns the transfer that writes its target. */
     Transfer target(Restore restore);
 
     /**
@@ -85,7 +85,7 @@ public interface Method {
         /** Takes the snapshot, before {@link #run}. An exception fails the job. */
         void take(JobMonitor monitor) throws IOException;
 
-        /** Removes what {@link #take} has made, if anything. Called once, however the job has ended. */
+        /** Removes the snapshot, if one was taken. Called once, whatever the job's outcome. */
         void remove() throws IOException;
     }
 }

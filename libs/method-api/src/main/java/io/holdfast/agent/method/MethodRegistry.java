@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The registry of an agent's backup methods. Finds the one that an identifier names, and checks its parameters. A method that was pushed
- * takes the place of the one of its name that is built in. Thread-safe.
+ * The registry of an agent's backup methods. Finds the method that an identifier names, and checks its parameters. A pushed
+ * method replaces the built-in method of the same name. Thread-safe.
  */
 public final class MethodRegistry {
     private final Method usual;
@@ -20,10 +20,10 @@ public final class MethodRegistry {
     private volatile Map<String, Method> byName = builtIn;
 
     /**
-     * Gathers the methods that are built in.
+     * Registers the built-in methods.
      *
-     * @param usual serves the identifiers that name no method
-     * @throws IllegalArgumentException when a method's name is taken: by another method, or by a parameter of the usual one
+     * @param defaultMethod handles identifiers that name no method
+     * @throws IllegalArgumentException if a name is used by another method, or by a parameter of the default method
      */
     public MethodRegistry(Method usual, List<Method> others) {
         this.usual = usual;
@@ -36,7 +36,7 @@ public final class MethodRegistry {
         }
     }
 
-    /** Refuses a name that is a parameter of the usual method. @throws IllegalArgumentException then */
+    /** @throws IllegalArgumentException if the method name collides with a parameter of the default method */
     public void requireFree(String name) {
         if (usual.sourceParameters().words().contains(name)
                 || usual.targetParameters().words().contains(name)) {
@@ -48,7 +48,7 @@ public final class MethodRegistry {
         return new IllegalArgumentException("the name of method '" + name + "' is taken");
     }
 
-    /** From now on these are all the methods that were pushed, by their packages' digests. Jobs that have begun keep theirs. */
+    /** Replaces all pushed methods. Running jobs keep the method they started with. */
     public void pushed(Map<String, Method> pushed) {
         Map<String, Method> next = new LinkedHashMap<>(builtIn);
         pushed.forEach((sha256, method) -> {
@@ -58,22 +58,22 @@ public final class MethodRegistry {
         byName = next;
     }
 
-    /** The digest of a method's package, also when it serves no more; empty for one that is built in. */
+    /** Returns the digest of a method's package, even if it has been replaced; empty for a built-in method. */
     public String packageOf(Method method) {
         return packages.getOrDefault(method, "");
     }
 
-    /** The method of a name that is built in, whether it serves or not. */
+    /** Returns the built-in method with this name, even if a pushed method replaces it. */
     public Optional<Method> builtIn(String name) {
         return Optional.ofNullable(builtIn.get(name));
     }
 
-    /** The method of a name that serves. */
+    /** Returns the active method with this name. */
     public Optional<Method> named(String name) {
         return Optional.ofNullable(byName.get(name));
     }
 
-    /** Every method that serves, the usual one first. */
+    /** Returns all active methods, the default method first. */
     public List<Method> all() {
         return List.copyOf(byName.values());
     }
@@ -106,7 +106,7 @@ public final class MethodRegistry {
             }
             String name =
                     param instanceof Identifier.Param.KeyValue(String key, _) ? key : param.value();
-            // Short, and without the identifier: a node cuts what an agent says at 300 characters.
+            // Omits the identifier, since nodes truncate an agent's messages to 300 characters.
             if (i == 0 && firstWord(identifier).isPresent()) {
                 throw RpcErrors.refused(
                         "Refused: this agent has no method '" + name + "'",

@@ -9,12 +9,12 @@ import io.holdfast.agent.proto.v1.RestoreOrder;
 import java.io.IOException;
 import java.util.List;
 
-/** Runs any method's restore or dry run, and warns of what the backup lacks of the restored paths. */
+/** Runs any method's restore or dry run, and warns where the backup of the restored paths is incomplete. */
 public final class OmissionReportingRestore implements Method.Transfer {
     private final Method.Restore restore;
     private final Method.Transfer transfer;
 
-    /** Refuses what {@link Method#target} refuses. */
+    /** Validates the order through {@link Method#target}. */
     public OmissionReportingRestore(Method method, Method.Restore restore) {
         this.restore = restore;
         this.transfer = method.target(restore);

@@ -11,23 +11,22 @@ import java.util.stream.Stream;
  * @param keys those that have a value, like {@code source} in {@code source:/home}
  */
 public record Parameters(List<String> words, List<String> keys) {
-    /** Of a method that takes any, and checks them itself. */
+    /** Accepts every parameter, for a method that validates them itself. */
     public static final Parameters ANY = new Parameters(List.of("*"), List.of("*"));
 
-    /** Copies the lists. */
     public Parameters {
         words = List.copyOf(words);
         keys = List.copyOf(keys);
     }
 
-    /** These, and some more. */
+    /** Returns a copy that also accepts the given words and keys. */
     public Parameters and(List<String> moreWords, List<String> moreKeys) {
         return new Parameters(
                 Stream.concat(words.stream(), moreWords.stream()).toList(),
                 Stream.concat(keys.stream(), moreKeys.stream()).toList());
     }
 
-    /** Whether a parameter is one of them. */
+    /** Whether the parameter is accepted. */
     public boolean takes(Identifier.Param param) {
         return equals(ANY)
                 || switch (param) {
@@ -36,7 +35,7 @@ public record Parameters(List<String> words, List<String> keys) {
                 };
     }
 
-    /** All parameters, as people write them. */
+    /** Returns each parameter as {@code word} or {@code key:VALUE}. */
     List<String> forms() {
         return Stream.concat(words.stream(), keys.stream().map(key -> key + ":VALUE")).toList();
     }

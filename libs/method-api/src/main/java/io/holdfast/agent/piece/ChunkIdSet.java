@@ -4,8 +4,8 @@ import io.holdfast.chunk.ChunkId;
 import java.util.Arrays;
 
 /**
- * The ids that a job has met lately, in at most 8 MB: open addressing, and all are forgotten when it is full. That costs a question
- * to the storage, which knows what the job has sent. Thread-safe.
+ * The chunk ids that a job has seen recently: an open-addressing set of at most 8 MB, cleared when full. A forgotten id only
+ * costs a lookup at the storage, which knows what the job has sent. Thread-safe.
  */
 final class ChunkIdSet {
     static final int MOST_IDS = 1 << 17;
@@ -14,7 +14,7 @@ final class ChunkIdSet {
     private int capacity = 1024;
     private int size;
 
-    /** Adds; true when it was not there. The id of 32 zero bytes is never kept. */
+    /** Adds an id, and returns true if it was absent. The all-zero id marks a free slot, so it is never stored. */
     synchronized boolean add(ChunkId id) {
         if (size == MOST_IDS) {
             Arrays.fill(slots, (byte) 0);
@@ -47,7 +47,7 @@ final class ChunkIdSet {
         capacity = next;
     }
 
-    /** The offset of a free slot for these bytes; -1 when they are there. */
+    /** Returns the offset of a free slot for the id, or -1 if the id is present. */
     private static int find(byte[] slots, int capacity, byte[] bytes, long prefix) {
         int slot = (int) prefix & capacity - 1;
         while (true) {

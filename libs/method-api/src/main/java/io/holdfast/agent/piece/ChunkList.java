@@ -15,11 +15,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chunks of a file or a stream. More than {@value #FEW} are not in the heap but in a file, as consecutive records, so a list of
- * any length takes the same memory. Iterate: {@link #get} reads the file each time. It can only be appended to. Thread-safe.
+ * An append-only list of the chunks of a file or stream. A list of more than {@value #FEW} chunks is stored as consecutive
+ * records in a file, so its heap use is constant. Prefer iteration: each {@link #get} reads the file. Thread-safe.
  */
 public final class ChunkList extends AbstractList<KnownChunk> {
-    /** So many chunks are kept as objects. */
+    /** The largest list that is kept on the heap. */
     public static final int FEW = 4;
 
     /** Id, content key, fingerprint, and the length as u32. */
@@ -28,7 +28,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
 
     private static final int PAGE_RECORDS = 512;
 
-    /** Where records are. Thread-safe. */
+    /** The backing store of the records. Thread-safe. */
     public interface Records {
         /** Reads exactly {@code length} bytes to the start of {@code into}. */
         void read(long position, byte[] into, int length) throws IOException;
@@ -39,7 +39,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
     private long start;
     private int size;
 
-    /** How many of the first chunks a part piece keeps; for {@link PartPieces} alone. */
+    /** The number of leading chunks that a part piece already references. Used only by {@link PartPieces}. */
     int kept;
 
     /** An empty list. Nothing else may be appended to {@code scratch} until its last chunk is added. */
@@ -47,7 +47,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
         this.records = scratch;
     }
 
-    /** The list of more than {@link #FEW} records that stand at {@code start}. */
+    /** Opens a stored list of more than {@link #FEW} records at offset {@code start}. */
     public ChunkList(Records records, long start, int size) {
         if (size <= FEW) {
             throw new IllegalArgumentException("a stored list of " + size + " chunks");
@@ -81,7 +81,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
                 reference.withLength(withLength ? from.getInt() : 0), ByteBuffer.wrap(fingerprint));
     }
 
-    /** As {@link List#copyOf} of a complete list, but one that is in a file stays there. */
+    /** Like {@link List#copyOf}, but returns a file-backed list itself. The list must be complete. */
     public static List<KnownChunk> copyOf(List<KnownChunk> chunks) {
         return chunks instanceof ChunkList list ? list.snapshot() : List.copyOf(chunks);
     }
@@ -90,7 +90,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
         return size > FEW ? this : few;
     }
 
-    /** The content of a manifest entry. Most files have one chunk, for which a stream costs more than the look at the file. */
+    /** Returns the chunks' references, for a manifest entry. Avoids the cost of a stream in the common case of one chunk. */
     public static List<Reference> references(List<KnownChunk> chunks) {
         if (chunks instanceof ChunkList list && list.size() > FEW) {
             return list.new References();
@@ -162,7 +162,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
         return from(0);
     }
 
-    /** The chunks from an index to where the list ends now. */
+    /** Returns an iterator from index {@code first} to the current end of the list. */
     public synchronized Iterator<KnownChunk> from(int first) {
         if (size <= FEW) {
             return few.listIterator(first);
@@ -191,7 +191,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
         };
     }
 
-    /** A complete list as the content of an entry. */
+    /** A view of a complete list as the references of a manifest entry. */
     final class References extends ReferenceList {
         ChunkList chunks() {
             return ChunkList.this;

@@ -23,15 +23,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
- * Encrypts, batches and uploads one worker's chunks. Chunks are encrypted immediately, since that yields their ids. One request per
- * batch finds those that the storage lacks, and only they are sent. One per worker, not thread-safe; the sinks of a job share a
- * {@link Shared}.
+ * Encrypts, batches and uploads one worker's chunks. Chunks are encrypted immediately, since that yields their ids. One request
+ * per batch finds those that the storage lacks, and only they are sent. One per worker, not thread-safe; the uploaders of a job
+ * share a {@link Shared}.
  *
- * <p>A frame's children are sent before it. Chunks of files go through their
- * worker's batch; manifest nodes go through one queue of the job, in the order in which they were
- * finished, and a batch of them is sent only when every worker has flushed what it had gathered at
- * the time the batch was closed. Whoever flushes looks whether one is ready. Only a worker that finds
- * nodes piling up waits: it flushes for the others, who may be in the middle of a file for hours.
+ * <p>A frame's children are sent before it. Data chunks go through their worker's batch. Manifest nodes go through one queue
+ * per job, in order of completion, and a node batch is sent only after every worker has flushed the chunks it held when that
+ * batch was closed. Each flush checks for ready node batches. A worker blocks only if node batches pile up: it then flushes the
+ * other workers, which may spend hours on one file.
  */
 final class ChunkUploader implements AutoCloseable {
     private static final int BATCH_CHUNKS = 1024;
@@ -41,7 +40,7 @@ final class ChunkUploader implements AutoCloseable {
     private final Shared job;
     private final ChunkSealer sealer;
 
-    /** Guarded by itself, as is its size. */
+    /** Also the lock that guards this list and {@code batchBytes}. */
     private final List<Waiting> batch = new ArrayList<>();
 
     private long batchBytes;
@@ -55,16 +54,16 @@ final class ChunkUploader implements AutoCloseable {
         job.sinks.add(this);
     }
 
-    /** What the sinks of one pass of a job share. Thread-safe. */
+    /** State shared by the uploaders of one pass of a job. Thread-safe. */
     static final class Shared {
         final JobStorage storage;
         final JobMonitor monitor;
         final ChunkIdSet dealtWith = new ChunkIdSet();
 
-        /** Of chunks whose ids were claimed already: so a node that refers to one waits for it. */
+        /** Holds only chunks whose ids are already claimed, so that a node referring to one waits for its upload. */
         final RecentChunkCache sealed = new RecentChunkCache();
 
-        /** Sealed, and not given to the storage yet: at most a few batches. */
+        /** Frames that are sealed but not yet sent; at most a few batches. */
         final Set<ChunkId> unsent = ConcurrentHashMap.newKeySet();
 
         private volatile Consumer<ChunkId> sent = id -> {};
@@ -80,7 +79,7 @@ final class ChunkUploader implements AutoCloseable {
             this.monitor = monitor;
         }
 
-        /** Tells {@code to} of every frame that the storage was given, or has. */
+        /** Registers a listener for each frame that is sent, or that the storage already has. */
         void onSent(Consumer<ChunkId> to) {
             sent = to;
         }
@@ -131,14 +130,14 @@ final class ChunkUploader implements AutoCloseable {
         }
     }
 
-    /** A frame that the storage may lack, and how many bytes it was made of. */
+    /** A frame waiting for upload, with its plaintext size. */
     @SuppressWarnings("ArrayRecordComponent")
     private record Waiting(ChunkId id, byte[] frame, int plainBytes) {}
 
     @SuppressWarnings("ArrayRecordComponent")
     private record NodeBatch(List<Waiting> nodes, long[] flushes) {}
 
-    /** The storage or a file of the agent failed, not the file that was being read. */
+    /** A failure of the storage or of an agent's own file, as opposed to the file being backed up. */
     static final class Failed extends UncheckedIOException {
         private static final long serialVersionUID = 1;
 
@@ -148,10 +147,9 @@ final class ChunkUploader implements AutoCloseable {
     }
 
     /**
-     * Takes a chunk of a file; keeps no array.
+     * Encrypts and queues a data chunk. Does not retain the array.
      *
-     * @param before chunks that the file had and the storage has, by fingerprint: what is still the same
-     *     need not be sealed again
+     * @param before the file's already stored chunks, which are reused instead of encrypted again
      */
     KnownChunk data(byte[] plain, int offset, int length, PieceWriter.Earlier before) {
         job.monitor.checkCancelled();
@@ -171,7 +169,7 @@ final class ChunkUploader implements AutoCloseable {
         return new KnownChunk(sealed.reference().withLength(length), fingerprint);
     }
 
-    /** @return whether the batch was full, and has been sent */
+    /** Adds a chunk to the batch. Returns true if a full batch had to be sent first. */
     private boolean gather(Waiting chunk) {
         synchronized (batch) {
             boolean full =
@@ -180,7 +178,7 @@ final class ChunkUploader implements AutoCloseable {
                 sendBatch();
             }
             if (batch.isEmpty()) {
-                flushes.incrementAndGet(); // before the id is claimed: see isReady
+                flushes.incrementAndGet(); // before the id is claimed: see hasReadyBatch
             }
             if (job.dealtWith.add(chunk.id())) {
                 job.unsent.add(chunk.id());
@@ -194,9 +192,9 @@ final class ChunkUploader implements AutoCloseable {
     }
 
     /**
-     * Takes a manifest node that may be what it was.
+     * Encrypts and queues a manifest node, unless an identical one is stored.
      *
-     * @param before nodes that the storage has, with all below them, by fingerprint
+     * @param before the nodes that the storage has with all their descendants, by fingerprint
      */
     KnownChunk node(byte[] plain, List<ChunkId> children, Map<ByteBuffer, Reference> before) {
         ByteBuffer all = ByteBuffer.allocate(4 + children.size() * ChunkId.BYTES + plain.length);
@@ -208,13 +206,13 @@ final class ChunkUploader implements AutoCloseable {
         return new KnownChunk(same == null ? node(plain, children) : same, fingerprint);
     }
 
-    /** A folder's fingerprint, unless it is very large. No node has the same: none has -1 children. */
+    /** Returns a folder's fingerprint; empty if it is very large. Encoded with a child count of -1, so it never equals a node's. */
     Optional<ByteBuffer> fingerprint(List<ManifestEntry> entries) {
         return FolderEntryEncoding.of(entries)
                 .map(all -> ByteBuffer.wrap(sealer.fingerprint(all, 0, all.length)));
     }
 
-    /** Takes a manifest node, as {@code ManifestWriter.NodeSink}. */
+    /** Encrypts and queues a manifest node; implements {@code ManifestWriter.NodeSink}. */
     Reference node(byte[] plain, List<ChunkId> children) {
         job.monitor.checkCancelled();
         ChunkSealer.Sealed sealed = sealer.node(plain, children);
@@ -243,13 +241,13 @@ final class ChunkUploader implements AutoCloseable {
         }
     }
 
-    /** Asks and sends what was gathered, and node batches that became ready. */
+    /** Uploads this worker's batch, then any node batches that have become ready. */
     void flush() {
         sendBatch();
         sendReadyNodes();
     }
 
-    /** From any thread. */
+    /** May be called from any thread. */
     private void sendBatch() {
         synchronized (batch) {
             if (!batch.isEmpty()) {
@@ -261,7 +259,7 @@ final class ChunkUploader implements AutoCloseable {
         }
     }
 
-    /** Sends all nodes: when every sink of the job was flushed. */
+    /** Sends all remaining nodes. Every uploader of the job must have been flushed. */
     void finish() {
         job.close();
         flush();
@@ -289,7 +287,7 @@ final class ChunkUploader implements AutoCloseable {
                     job.storage.put(chunk.frame());
                     job.monitor.countSent(chunk.plainBytes(), chunk.frame().length);
                 }
-                // One by one: a job that is stopped within a batch keeps what it has sent of it.
+                // Recorded per chunk, so that a job stopped mid-batch keeps what it has sent.
                 job.unsent.remove(chunk.id());
                 job.sent.accept(chunk.id());
             }

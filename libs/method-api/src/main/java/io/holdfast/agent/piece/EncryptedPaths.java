@@ -13,7 +13,7 @@ public final class EncryptedPaths {
 
     EncryptedPaths() {}
 
-    /** Until this is called nothing is inspected, which spares a first backup the work. */
+    /** Turns inspection on. It is off by default, since a first backup does not need it. */
     public void enable() {
         enabled = true;
     }
@@ -23,8 +23,10 @@ public final class EncryptedPaths {
     }
 
     /**
-     * @param path below the backup's root
-     * @param bytes the first {@code length} of the file
+     * Records the path if the file looks encrypted.
+     *
+     * @param path relative to the backup's root
+     * @param bytes holds the file's first {@code length} bytes
      */
     public void inspect(byte[] path, byte[] bytes, int length) {
         if (EncryptionHeuristic.looksEncrypted(bytes, length)
@@ -40,7 +42,7 @@ public final class EncryptedPaths {
         paths.put(path);
     }
 
-    /** Can be true of other paths too, once there are hundreds of thousands. */
+    /** Whether the path was recorded. False positives occur once there are hundreds of thousands of paths. */
     public synchronized boolean contains(byte[] path) {
         return paths != null && paths.mightContain(path);
     }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * them; only random bytes have all equally often. Compressed data is random too, and is told apart by its signature. Pure.
  */
 final class EncryptionHeuristic {
-    /** The start of a file is also judged alone, because the rest of a binary file would hide it. */
+    /** A file's head is also tested separately, since the rest of a binary file could mask an encrypted head. */
     private static final int HEAD_BYTES = 256;
 
     /** The values below 32, without white space and the escape of terminal colours. */
@@ -21,7 +21,7 @@ final class EncryptionHeuristic {
 
     private static final int MIN_DISTINCT = 8;
 
-    /** Finds random bytes that are a fortieth of a file. */
+    /** Sensitive enough to detect a file of which one fortieth is random. */
     private static final int MAX_BYTES_PER_CONTROL = 400;
 
     private static final List<byte[]> COMPRESSED_FORMATS =
@@ -46,7 +46,7 @@ final class EncryptionHeuristic {
 
     private EncryptionHeuristic() {}
 
-    /** @param bytes the first {@code length} of the file */
+    /** @param bytes holds the file's first {@code length} bytes */
     static boolean looksEncrypted(byte[] bytes, int length) {
         return COMPRESSED_FORMATS.stream()
                         .noneMatch(signature ->

@@ -8,10 +8,9 @@ import java.util.List;
 /** Where the frames of a piece are read from. */
 public interface FrameSource {
     /**
-     * Reads frames, in this order, in the caller's thread; at most 1024 ids.
+     * Passes up to 1024 frames to the sink, in order, on the calling thread.
      *
-     * @throws IOException when the storage does not have one whole: the sink has got those before it,
-     *     and gets none after it
+     * @throws IOException if a frame is missing or damaged; the sink has then received exactly the frames before it
      */
     void read(List<ChunkId> ids, FrameSink sink) throws IOException;
 }

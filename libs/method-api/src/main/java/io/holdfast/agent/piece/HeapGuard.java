@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
  * bounded, but a crafted piece can fill all of them at once with oversized entries, so this measures actual heap use. Thread-safe.
  */
 public final class HeapGuard {
-    /** That of this process. */
+    /** The guard for this JVM's heap. */
     public static final HeapGuard HEAP =
             new HeapGuard(
                     Runtime.getRuntime().maxMemory(),
@@ -18,7 +18,7 @@ public final class HeapGuard {
     private final LongSupplier used;
     private final Runnable collect;
 
-    /** @param used bytes, with the garbage that {@code collect} takes away */
+    /** @param usedBytes the heap in use, including garbage */
     HeapGuard(long most, LongSupplier used, Runnable collect) {
         this.most = most;
         this.used = used;
@@ -26,10 +26,10 @@ public final class HeapGuard {
     }
 
     /**
-     * Returns when four fifths of the heap hold so many more bytes. Where that takes a collection, seven tenths must: the next
-     * one is then a tenth of the heap away. The last fifth is for what other threads take before they ask.
+     * Checks that {@code bytes} more fit within 80% of the heap; the rest is headroom for other threads. If that needs a
+     * garbage collection, they must fit within 70%, so that collections are at least 10% of the heap apart.
      *
-     * @throws JobFailed when there is no such room
+     * @throws JobFailed if they do not fit
      */
     public void require(long bytes) throws JobFailed {
         if (fits(bytes, 8)) {
@@ -51,10 +51,9 @@ public final class HeapGuard {
     }
 
     /**
-     * How many bytes a backup may still take, up to thirteen sixteenths of the heap; perhaps less than none. The rest is for
-     * nodes that are being written and sent.
+     * Returns the bytes left below 13/16 of the heap, possibly negative. The rest is reserved for manifest nodes in flight.
      *
-     * @param enough where so many are spare in spite of the garbage, that is not collected
+     * @param wantedBytes a garbage collection runs first if fewer bytes are left
      */
     public synchronized long spare(long enough) {
         long limit = most / 16 * 13;

@@ -25,7 +25,6 @@ public final class JobFailed extends IOException {
         return new JobFailed(EndReason.REFUSED, message);
     }
 
-    /** Why the job has ended. */
     public EndReason reason() {
         return reason;
     }

@@ -24,29 +24,29 @@ import org.jspecify.annotations.Nullable;
  * count, one other thread reads {@link #progress}.
  */
 public final class JobMonitor {
-    /** Takes the lines of the job's log. Called by any worker; must not block. */
+    /** Receives the job's log lines. Called by any worker; must not block. */
     public interface Log {
         /**
-         * One line.
+         * Logs one line.
          *
          * @param path lossy UTF-8, for display; may be empty
          */
         void line(LogLine.Level level, String path, String message);
     }
 
-    /** Where a restore writes. */
+    /** The target disk of a restore. */
     public interface Disk {
-        /** Whether the restore has to stop for want of room, when so many bytes are about to be taken; looks now. */
+        /** Checks the free space now, and returns whether writing {@code pendingBytes} more would leave too little. */
         boolean isFull(long coming) throws IOException;
     }
 
-    /** Longest path, or message, of a line; more than Linux takes at once as a path. */
+    /** The maximum length of a log line's path or message; above Linux's PATH_MAX. */
     private static final int MAX_CHARS = 4_200;
 
     /** How far a restore may exceed the size that the backup reported. */
     public static final long MORE_BYTES = 64L << 20;
 
-    /** A {@link #silence} that never ends. */
+    /** The {@link #silence} timeout that means no timeout. */
     public static final Duration NO_LIMIT = Duration.ofDays(36_500);
 
     private static final String FIRST_PHASE = "scan";
@@ -55,7 +55,7 @@ public final class JobMonitor {
     private static final int ENTRIES_A_LOOK = 16;
     private static final long BYTES_A_LOOK = 4L << 20;
 
-    /** What a file system takes for an extended attribute beside its name and value, at most. */
+    /** The maximum file system overhead of an extended attribute, beyond its name and value. */
     private static final long XATTR_BYTES = 64;
 
     private final LongAdder files = new LongAdder();
@@ -86,7 +86,6 @@ public final class JobMonitor {
     private volatile @Nullable JobStorage session;
     private volatile @Nullable ChunkId part;
 
-    /** A monitor that writes to {@code log}. */
     public JobMonitor(Log log) {
         this.log = log;
     }
@@ -96,12 +95,11 @@ public final class JobMonitor {
         cancelled = true;
     }
 
-    /** Asks a job that has no end of its own to store what there is, and to complete. */
+    /** Asks a continuous job, such as log shipping, to store its pending data and complete. */
     public void finish() {
         finishing = true;
     }
 
-    /** Whether {@link #finish} was called. */
     public boolean isFinishing() {
         return finishing;
     }
@@ -110,7 +108,7 @@ public final class JobMonitor {
         checkpoint = checkpoint.toBuilder().setCheckpoint(WireCodec.bytes(header)).build();
     }
 
-    /** Reports that the newest checkpoint has all that its database had committed before a moment. */
+    /** Reports that the latest checkpoint contains every transaction committed before {@code moment}. */
     public void covers(Instant moment) {
         checkpoint = checkpoint.toBuilder().setCoveredSecond(moment.getEpochSecond()).build();
     }
@@ -120,17 +118,16 @@ public final class JobMonitor {
         checkpoint = checkpoint.toBuilder().setNeedsBaseBackup(true).build();
     }
 
-    /** Reports that a server which is backed up runs on the data folder that this restore job made. */
+    /** Reports that the backed-up server runs on a data folder created by the given restore job. */
     public void reportRestoredBy(String job) {
         checkpoint = checkpoint.toBuilder().addRestoredBy(job).build();
     }
 
-    /** Whether it was asked to stop. */
     public boolean isCancelled() {
         return cancelled;
     }
 
-    /** Ends the caller when the job was asked to stop. @throws CancellationException then */
+    /** @throws CancellationException if the job has been cancelled */
     public void checkCancelled() {
         if (cancelled) {
             throw new CancellationException("cancelled");
@@ -146,38 +143,41 @@ public final class JobMonitor {
         allowEntries(10 * told.getFiles() + MORE_ENTRIES);
     }
 
-    /** Lets a restore take at most so many bytes of its disk, with a block for each file; a lower limit stays. */
+    /** Limits the disk space of a restore, counting one extra block per file. Never raises an existing limit. */
     public void allowRoom(long bytes) {
         room = Math.min(room, bytes);
     }
 
-    /** The same, and the disk is looked at repeatedly: folders, links and attributes take room that no sum foresees. */
+    /** Like {@link #allowRoom(long)}, but also polls the disk, since folders, links and attributes use unpredictable space. */
     public void allowRoom(long bytes, Disk watched) {
         disk = watched;
         allowRoom(bytes);
     }
 
-    /** What {@link #allowRoom} has left it, in bytes. */
+    /** Returns the disk space limit set by {@link #allowRoom}, in bytes. */
     public long room() {
         return room;
     }
 
-    /** Ends each program that the job starts from now on, and that has no limit of its own, when it writes nothing for so long. */
+    /** Sets how long programs started from now on may produce no output before they are killed, unless they set their own limit. */
     public void allowSilence(Duration most) {
         silence = most;
     }
 
-    /** What {@link #allowSilence} has said last. */
+    /** Returns the output timeout set by {@link #allowSilence}. */
     public Duration silence() {
         return silence;
     }
 
-    /** Lets a restore make at most so many files and folders; a lower limit stays. */
+    /** Limits the number of files and folders that a restore creates. Never raises an existing limit. */
     public void allowEntries(long most) {
         mostEntries = Math.min(mostEntries, most);
     }
 
-    /** Counts what a restore is about to make, and once more for each block of its extended attributes; for its walking thread alone. */
+    /**
+     * Counts an entry about to be restored, plus one per block of its extended attributes, and enforces the limits. Only the
+     * thread that walks the tree may call this.
+     */
     public void entry(ManifestEntry entry) throws IOException {
         long attributes = 0;
         for (Map.Entry<String, byte[]> xattr : entry.attributes().xattrs().entrySet()) {
@@ -206,12 +206,12 @@ public final class JobMonitor {
                         + " What was restored stays. If you trust it, restore its folders one by one");
     }
 
-    /** A file with holes takes a block of the disk for what is between two of them, however little that is. */
+    /** Counts one disk block per hole of a sparse file, since the data between two holes occupies at least a block. */
     public void holes(int count) {
         blocks.add(count);
     }
 
-    /** Ends a restore that has written more than {@link #allow} or {@link #allowRoom} lets it, or that leaves its process no {@link HeapGuard}. */
+    /** Fails a restore that exceeds the limits of {@link #allow}, {@link #allowRoom} or the {@link HeapGuard}. */
     public void checkBytes() throws IOException {
         HeapGuard.HEAP.require(0);
         long written = bytesRead.sum() + BLOCK_BYTES * blocks.sum();
@@ -224,7 +224,7 @@ public final class JobMonitor {
         }
     }
 
-    /** The blocks between holes are counted before they are written. */
+    /** Checks the disk, allowing for blocks between holes that are counted but not yet written. */
     private synchronized boolean isDiskFull(long written) throws IOException {
         long coming = blocks.sum() - blocksAtLook;
         if (disk.isFull(BLOCK_BYTES * coming)) {
@@ -235,7 +235,7 @@ public final class JobMonitor {
         return false;
     }
 
-    /** Logs and counts a line of another process that works for this job. */
+    /** Logs and counts a line forwarded from the job's child process. */
     public void repeat(LogLine line) {
         switch (line.getLevel()) {
             case WARNING -> warnings.incrementAndGet();
@@ -245,7 +245,7 @@ public final class JobMonitor {
         log.line(line.getLevel(), brief(line.getPath()), brief(line.getMessage()));
     }
 
-    /** Counts what such a process has done between two of its reports. */
+    /** Adds the progress that a child process made between two reports. */
     public void follow(Progress before, Progress now) {
         files.add(now.getFiles() - before.getFiles());
         bytesRead.add(now.getBytesRead() - before.getBytesRead());
@@ -259,32 +259,31 @@ public final class JobMonitor {
         log.line(LogLine.Level.INFO, brief(who), brief(what));
     }
 
-    /** A warning that is about no file. */
+    /** Logs and counts a warning that has no path. */
     public void warn(String what) {
         warning(new byte[0], what);
     }
 
-    /** Notes the newest part piece of the job. */
     void kept(ChunkId pieceHeader) {
         part = pieceHeader;
     }
 
-    /** The newest part piece of the job: what it had sent until then. */
+    /** Returns the job's latest part piece: a checkpoint of the data uploaded so far. */
     public Optional<ChunkId> partPiece() {
         return Optional.ofNullable(part);
     }
 
-    /** Names the step that the job has reached. */
+    /** Sets the job's current phase. */
     public void phase(String name) {
         phase = name;
     }
 
-    /** Names the storage whose acknowledgements count as progress. */
+    /** Sets the storage session whose acknowledgements are reported as progress. */
     public void session(JobStorage with) {
         session = with;
     }
 
-    /** Logs a fact about a path. */
+    /** Logs an informational message about a path. */
     public void info(byte[] path, String message) {
         log(LogLine.Level.INFO, path, message);
     }
@@ -295,28 +294,31 @@ public final class JobMonitor {
         log(LogLine.Level.WARNING, path, message);
     }
 
-    /** As {@link #lacks(byte[], String)}, for a file, folder or disk that could not be backed up. Retention then keeps the last whole backup. */
+    /**
+     * Like {@link #lacks(byte[], String)}, for a file, folder or disk that could not be backed up. Retention then keeps the
+     * last complete backup.
+     */
     public void leaveOut(byte[] path, String message) {
         leftOut.increment();
         lacks(path, message);
     }
 
     /**
-     * Warns of something that the backup lacks, and stores the warning in it. Every restore of that path repeats it.
+     * Logs a warning that the backup is incomplete, and stores it in the backup. Every restore of the path repeats it.
      *
-     * @param path below the piece's root; while a named source is dumped, below its folder
+     * @param path relative to the piece's root or, while a named source is dumped, to its folder
      */
     public void lacks(byte[] path, String message) {
         omissions.add(path, brief(message));
         warning(path, message);
     }
 
-    /** As {@link #lacks(byte[], String)}, about the source as a whole. */
+    /** Like {@link #lacks(byte[], String)}, for the source as a whole. */
     public void lacks(String message) {
         lacks(new byte[0], message);
     }
 
-    /** What the backup lacks so far. */
+    /** Returns the recorder of data that could not be backed up. */
     public OmissionRecorder omissions() {
         return omissions;
     }
@@ -336,7 +338,7 @@ public final class JobMonitor {
         log.line(level, brief(path), brief(message));
     }
 
-    /** Cut before it is spelled out, which can take 16 bytes of memory for each of its own. */
+    /** Truncates a path before escaping it, since escaping can take 16 bytes of memory per input byte. */
     private static String brief(byte[] path) {
         return path.length <= 8 * MAX_CHARS
                 ? brief(PathEscaper.of(path))
@@ -349,7 +351,7 @@ public final class JobMonitor {
                                         path, path.length - MAX_CHARS / 16, path.length));
     }
 
-    /** Lines wait in memory until somebody reads them, and a path may take a megabyte. */
+    /** Truncates text, since log lines are buffered in memory and a path can be a megabyte long. */
     private static String brief(String text) {
         return text.length() <= MAX_CHARS
                 ? text
@@ -385,7 +387,7 @@ public final class JobMonitor {
         bytesRead.add(bytes);
     }
 
-    /** Counts a frame that the storage lacked. */
+    /** Counts an uploaded frame. */
     void countSent(int plainBytes, int sealedBytes) {
         bytesNew.add(plainBytes);
         bytesStored.add(sealedBytes);
@@ -397,22 +399,22 @@ public final class JobMonitor {
         omissions.clear();
     }
 
-    /** The sum of {@link #countFile}. */
+    /** Returns the number of files backed up or restored so far. */
     public long files() {
         return files.sum();
     }
 
-    /** The sum of {@link #countUnchanged}. */
+    /** Returns the number of files skipped as unchanged. */
     public long unchanged() {
         return unchanged.sum();
     }
 
-    /** The sum of {@link #countRead}. */
+    /** Returns the number of plaintext bytes read so far. */
     public long bytesRead() {
         return bytesRead.sum();
     }
 
-    /** Where the job is now. */
+    /** Returns a snapshot of the job's progress. */
     public Progress progress() {
         JobStorage with = session;
         return checkpoint.toBuilder()
@@ -426,12 +428,12 @@ public final class JobMonitor {
                 .build();
     }
 
-    /** Where a backup notes the files that look encrypted. */
+    /** Returns the backed-up paths that look encrypted. */
     public EncryptedPaths encryptedPaths() {
         return encryptedPaths;
     }
 
-    /** The whole piece that this job has committed. Its session cannot read that header back. */
+    /** Returns the header of the complete piece that this job committed. Kept here because the session cannot read it back. */
     public Optional<PieceHeader> committedPiece() {
         return committedPiece;
     }

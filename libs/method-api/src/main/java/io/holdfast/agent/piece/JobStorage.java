@@ -12,18 +12,18 @@ import java.util.UUID;
  * connection loss. After {@link #put} fails, the session is unusable.
  */
 public interface JobStorage extends FrameSource, AutoCloseable {
-    /** Which store this is: key of the file cache, with the epoch. */
+    /** Returns the id of the store instance. Together with the epoch, it keys the file cache. */
     UUID incarnation();
 
     /**
-     * Names pieces that this client has backed up before: what they hold need not be sent again.
+     * Declares earlier pieces of this client, so that their chunks need not be sent again.
      *
      * @param pieces ids of PIECE frames, at most 1000
-     * @return those that the store has
+     * @return the pieces that the store has
      */
     Set<ChunkId> knows(List<ChunkId> pieces) throws IOException;
 
-    /** Which of these the store lacks, as far as this job may know; bit i stands for {@code ids.get(i)}. At most 4096 ids. */
+    /** Returns a set in which bit i means that {@code ids.get(i)} is absent or not visible to this job. At most 4096 ids. */
     BitSet missing(List<ChunkId> ids) throws IOException;
 
     /** Queues a frame for upload. Blocks while the storage is applying backpressure. */
@@ -50,12 +50,11 @@ public interface JobStorage extends FrameSource, AutoCloseable {
     Committed commit(byte[] pieceFrame) throws IOException;
 
     /**
-     * What {@link #commit} answered.
+     * The result of {@link #commit}.
      *
-     * @param missing ids to send again, at most 10,000; empty when the piece is durable
+     * @param missing ids to send again, at most 10,000; empty if the piece is durable
      */
     record Committed(List<ChunkId> missing) {
-        /** Copies the list. */
         public Committed {
             missing = List.copyOf(missing);
         }

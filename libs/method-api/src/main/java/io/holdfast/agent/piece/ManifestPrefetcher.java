@@ -19,16 +19,15 @@ import org.jspecify.annotations.Nullable;
  * level and not for each folder. Holds about 16 MB at most. Not thread-safe.
  */
 final class ManifestPrefetcher {
-    /** Nodes that one read asks for. */
     static final int NODES = 256;
 
     private static final int FETCH_BYTES = 4 << 20;
     private static final int MOST_BYTES = 16 << 20;
 
-    /** What a node takes in memory beside its bytes, and each of its children. */
+    /** The heap overhead of a node, and of each child reference. */
     private static final int OBJECT_BYTES = 128;
 
-    /** The small nodes that were used last are kept: empty folders, above all, have the same one. */
+    /** Recently used small nodes are cached because they repeat; all empty folders share one. */
     private static final int USED_NODES = 64;
 
     private static final int USED_BYTES = 4096;
@@ -53,7 +52,7 @@ final class ManifestPrefetcher {
         return ahead.containsKey(node.id()) || used.containsKey(node.id());
     }
 
-    /** The node, if it was fetched; null if not. */
+    /** Removes and returns a prefetched node, or returns null if it was not prefetched. */
     FrameDecoder.@Nullable Opened take(Reference node) {
         FrameDecoder.Opened opened = ahead.remove(node.id());
         if (opened == null) {
@@ -70,9 +69,9 @@ final class ManifestPrefetcher {
     }
 
     /**
-     * Fetches as many of these nodes as there is room for. A failure shows when the node is needed.
+     * Prefetches as many of these nodes as fit in memory. Failures are deferred until a node is needed.
      *
-     * @param deep whether the folders below them will be walked, too
+     * @param recursive whether to prefetch their subfolders too
      */
     void fetch(List<Reference> nodes, boolean deep) {
         int limit = Math.min(MOST_BYTES, bytes + FETCH_BYTES);
@@ -86,11 +85,11 @@ final class ManifestPrefetcher {
                 level = read(below, limit);
             }
         } catch (IOException e) {
-            // There is no more room, or damage: the walk asks for the rest one by one.
+            // The cache is full or a node is damaged; the rest is fetched on demand.
         }
     }
 
-    /** Reads the first of those that are not here yet, and answers which. */
+    /** Fetches one batch of the nodes that are not cached, and returns those fetched. */
     private List<Reference> read(List<Reference> nodes, int limit) throws IOException {
         Map<ChunkId, Reference> wanted = new LinkedHashMap<>();
         nodes.stream().filter(node -> !has(node)).limit(NODES).forEach(n -> wanted.put(n.id(), n));

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Collects what a running backup lacks, for its manifest. Beyond a limit, omissions are only counted. Thread-safe. */
+/** Records the data that a backup had to omit, for its manifest. Beyond a limit, omissions are only counted. Thread-safe. */
 public final class OmissionRecorder {
     private static final int MAX_LISTED = 1_000;
     private static final int MAX_CHARS = 200_000;
@@ -19,13 +19,13 @@ public final class OmissionRecorder {
 
     private final List<Omission> listed = new ArrayList<>();
 
-    /** By {@link #folder}, so that one source's omissions do not seem to affect another. */
+    /** Omissions beyond the limit, counted per {@link #folder} so that one source's do not appear to affect another. */
     private final Map<String, Overflow> unlisted = new HashMap<>();
 
     private String folder = "";
     private int chars;
 
-    /** @param path the deepest one that is at or above all the counted omissions */
+    /** @param path the deepest common ancestor of the counted omissions */
     private record Overflow(String path, long count) {
         Overflow plus(Overflow other) {
             return new Overflow(summary().commonPath(other.summary()), count + other.count);
@@ -39,7 +39,7 @@ public final class OmissionRecorder {
 
     OmissionRecorder() {}
 
-    /** Sets the folder of the piece from which later paths count; empty for its root. */
+    /** Sets the folder of the piece to which later paths are relative; empty for the root. */
     public synchronized void within(String path) {
         folder = new String(path.getBytes(UTF_8), ISO_8859_1);
     }
@@ -67,7 +67,7 @@ public final class OmissionRecorder {
         chars = 0;
     }
 
-    /** Sorted, so that the root of an unchanged backup does not depend on its threads. */
+    /** Returns the omissions sorted, so that the root of an unchanged backup does not depend on thread timing. */
     synchronized List<Omission> list() {
         return Stream.concat(listed.stream(), unlisted.values().stream().map(Overflow::summary))
                 .sorted(Comparator.comparing(Omission::path).thenComparing(Omission::reason))

@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What a backup lacks of the paths that are restored from it.
+ * The omissions of a backup that affect the paths being restored.
  *
  * @param root the path of the backup's root on its client
- * @param recorded how many omissions the manifest lists, also of other paths
+ * @param totalCount the number of omissions in the manifest, including those of other paths
  */
 public record OmissionReport(String root, List<Omission> omissions, int recorded) {
-    /** @param restored paths below the root, as typed; none for all of the backup */
+    /** @param restoredPaths relative to the root, as the user typed them; empty for the whole backup */
     public static OmissionReport of(PieceReader piece, List<String> restored) throws IOException {
         List<Omission> all = piece.notes().omissions();
         List<byte[]> paths =

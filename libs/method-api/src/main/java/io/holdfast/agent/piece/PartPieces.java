@@ -46,48 +46,47 @@ public final class PartPieces {
     private final Notes notes;
     private final Set<ChunkId> unsent;
 
-    /** Folders that are not whole yet. */
     private final Set<Unfinished> unfinished = ConcurrentHashMap.newKeySet();
 
-    /** What is in folders whose node is written, by that node, until it is sent. */
+    /** The entries of finished folders whose node is not sent yet, by node id. */
     private final Map<ChunkId, List<ManifestEntry>> written = new ConcurrentHashMap<>();
 
-    /** Chunks of large files that no folder has an entry of yet; lists that grow. */
+    /** The growing chunk lists of large files that have no folder entry yet. */
     private final Set<List<KnownChunk>> reading =
             Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
     private @org.jspecify.annotations.Nullable Reference last;
 
-    /** A folder whose entries come one by one. Safe from any thread. */
+    /** A folder whose entries are still being collected. Thread-safe. */
     public interface Unfinished {
-        /** A copy of the entries that are known. */
+        /** Returns a copy of the entries collected so far. */
         List<ManifestEntry> entriesSoFar();
     }
 
-    /** What a method remembers of a part piece, so that its next backup can go on from there. */
+    /** Captures a method's progress at each part piece, so that its next backup can resume from there. */
     public interface Notes {
         /** Remembers nothing. */
         Notes NONE = unsent -> part -> {};
 
         /**
-         * Notes what the method has read so far. Called from any thread, before each part piece.
+         * Captures what the method has read so far. Called from any thread, before each part piece.
          *
-         * @param unsent true of chunks that the part piece may lack
+         * @param unsent matches the chunks that the part piece may lack
          */
         Note take(Predicate<ChunkId> unsent);
     }
 
-    /** What a method had read when a part piece was begun. */
+    /** A method's progress at the start of a checkpoint. */
     public interface Note {
-        /** Keeps the note, now that the storage has the part piece with this PIECE frame. */
+        /** Persists the progress once the part piece with this header id is committed. */
         void keep(ChunkId part) throws IOException;
     }
 
     /**
-     * For one reading of a source.
+     * Creates the checkpoints of one pass over a source.
      *
      * @param monitor notified of each part piece
-     * @param unsent ids that are sealed and were not given to the storage yet
+     * @param unsent a live set of the frames that are sealed but not yet sent
      */
     PartPieces(
             PieceWriter.Spec spec,
@@ -107,25 +106,25 @@ public final class PartPieces {
     }
 
     /**
-     * A large file is being read.
+     * Includes a large file in checkpoints while it is being read.
      *
-     * @param chunks grows; a {@link ChunkList}, or another list that is synchronized on itself
+     * @param chunks a growing {@link ChunkList}, or another list that is synchronized on itself
      */
     public void reading(List<KnownChunk> chunks) {
         reading.add(chunks);
     }
 
-    /** A file that was being read has its entry in a folder now. */
+    /** Stops tracking a file passed to {@link #reading}, once its folder has an entry for it. */
     public void entered(List<KnownChunk> chunks) {
         reading.remove(chunks);
     }
 
-    /** A folder begins to get its entries. */
+    /** Includes a folder in checkpoints while its entries are being collected. */
     public void begun(Unfinished folder) {
         unfinished.add(folder);
     }
 
-    /** A folder has got its node, which may not be sent yet. */
+    /** Records that a folder's node is written. Its entries stay tracked until the node is sent. */
     public void finished(Unfinished folder, Reference node, List<ManifestEntry> entries) {
         if (unsent.contains(node.id())) {
             written.put(node.id(), entries);
@@ -133,21 +132,16 @@ public final class PartPieces {
         unfinished.remove(folder);
     }
 
-    /** Whether a chunk or node of this backup still waits to be sent. A node waits for all below it. */
+    /** Whether a chunk or node is still waiting for upload. A node is sent only after all its descendants. */
     public boolean isUnsent(ChunkId id) {
         return unsent.contains(id);
     }
 
-    /** The storage has been given this. */
     void sent(ChunkId id) {
         written.remove(id);
     }
 
-    /**
-     * Makes a part piece of what was sent.
-     *
-     * @return id of its PIECE frame; empty when there is nothing to keep
-     */
+    /** Commits the uploaded data as a part piece. Returns its header id, or empty if nothing was committed. */
     synchronized Optional<ChunkId> save() throws IOException {
         Note note = notes.take(unsent::contains);
         List<List<KnownChunk>> files;
@@ -159,7 +153,8 @@ public final class PartPieces {
             for (List<KnownChunk> chunks : files) {
                 sent.addChunks(chunks);
             }
-            // Before and after: meanwhile, folders are written and nodes are sent.
+            // Read before and after the unfinished folders, since workers finish folders and send
+            // nodes meanwhile.
             written.keySet().removeIf(node -> !unsent.contains(node));
             Map<ChunkId, List<ManifestEntry>> waiting = new HashMap<>(written);
             for (Unfinished folder : unfinished) {
@@ -182,7 +177,7 @@ public final class PartPieces {
             JobStorage.Committed answer = storage.commit(header.frame());
             if (!answer.missing().isEmpty()) {
                 log.info(
-                        "job {}: no part piece, the storage lacks {}",
+                        "job {}: checkpoint skipped, the storage lacks {} chunks",
                         job,
                         answer.missing().size());
                 return Optional.empty();
@@ -196,22 +191,22 @@ public final class PartPieces {
         }
     }
 
-    /** Saves; a failure costs time at the next backup alone. */
+    /** Like {@link #save}, but only logs a failure, which merely slows down the next backup. */
     void trySave() {
         try {
             var _ = save();
         } catch (IOException | RuntimeException e) {
-            log.info("job {}: what was sent is not kept: {}", job, e.getMessage());
+            log.info("job {}: checkpoint failed: {}", job, e.getMessage());
         }
     }
 
-    /** A thread that saves from time to time, until it is closed. */
+    /** A handle on periodic checkpointing; closing it stops the thread. */
     public interface Saving extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** Saves repeatedly, {@code pause} after the last time. */
+    /** Starts saving part pieces in the background, with a fixed delay between them. */
     public Saving every(Duration pause) {
         CountDownLatch ended = new CountDownLatch(1);
         Thread thread =
@@ -228,12 +223,15 @@ public final class PartPieces {
                         });
         return () -> {
             ended.countDown();
-            // A save under way is let end: an interrupted one would cost the session.
+            // Let a running save finish: interrupting it would break the session.
             JobThreadJoiner.join(thread);
         };
     }
 
-    /** The manifest of a part piece, sent as it is gathered. It names the last one, and so only what long lists have gained since. */
+    /**
+     * The manifest of a part piece, uploaded as it is built. It references the previous part, so long chunk lists contribute
+     * only their new chunks.
+     */
     private final class Part {
         private final ManifestWriter.SentList list;
         private final IdentityHashMap<ChunkList, Integer> kept = new IdentityHashMap<>();
@@ -250,7 +248,7 @@ public final class PartPieces {
                             .sentList();
         }
 
-        /** @return false when the storage may lack it */
+        /** Adds a reference. Returns false, adding nothing, if its frame is not sent yet. */
         private boolean add(Reference reference) throws IOException {
             if (unsent.contains(reference.id())) {
                 return false;

@@ -8,9 +8,9 @@ import io.holdfast.chunk.WrongKey;
 @FunctionalInterface
 public interface PieceKey {
     /**
-     * The reference to the piece's root.
+     * Returns the reference to the piece's root.
      *
-     * @throws WrongKey when this is not for that piece; the message says what is the case
+     * @throws WrongKey if this key does not open the piece
      */
     Reference open(PieceHeader piece) throws WrongKey;
 }

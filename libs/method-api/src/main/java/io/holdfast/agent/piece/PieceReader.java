@@ -24,9 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data piece as a tree that is read from a storage while it is walked. Every frame is verified: it
- * is the one asked for, and opens with the key of its reference. One thread walks; others may read the
- * contents of its entries, which fetch nodes too.
+ * Reads a data piece as a tree, fetching nodes from a storage on demand. Every frame is verified against the id and key of its
+ * reference. One thread walks the tree; others may read the contents of its entries, which fetches nodes too.
  */
 public final class PieceReader implements AutoCloseable {
     private final FrameSource storage;
@@ -78,7 +77,7 @@ public final class PieceReader implements AutoCloseable {
         return open(storage, key, PieceHeader.parse(frame), checkCancelled);
     }
 
-    /** The same for a caller who has the header. */
+    /** Opens a piece whose header has already been read. */
     public static PieceReader open(
             FrameSource storage, PieceKey key, PieceHeader header, Runnable checkCancelled)
             throws IOException {
@@ -95,7 +94,6 @@ public final class PieceReader implements AutoCloseable {
         }
     }
 
-    /** The piece's header. */
     public PieceHeader header() {
         return header;
     }
@@ -110,26 +108,25 @@ public final class PieceReader implements AutoCloseable {
         return manifest.root(root);
     }
 
-    /** What the manifest says about the backup. */
+    /** Returns the backup's metadata from the manifest root, such as its omissions. */
     public RootNotes notes() throws IOException {
         return manifest.notes(root);
     }
 
-    /** What stands in a folder, in order of names; may throw {@code UncheckedIOException}. */
+    /** Returns a folder's entries in name order. Iteration may throw {@code UncheckedIOException}. */
     public Iterable<ManifestEntry> entries(ManifestEntry folder) throws IOException {
         return manifest.entries(node(folder));
     }
 
-    /** The same entries, for callers that must account for the memory they hold. */
+    /** Like {@link #entries}, but the iterator reports its memory use. */
     public ManifestReader.EntryIterator iterator(ManifestEntry folder) throws IOException {
         return manifest.iterator(node(folder));
     }
 
     /**
-     * The entries that a path leads through, the one that it names last; none of them for the root.
+     * Resolves a path to one entry per component, excluding the root. Redundant slashes are ignored.
      *
-     * @param path names joined by slashes, of which some may be too many
-     * @return empty when there is no such path
+     * @return empty if the path does not exist
      */
     public Optional<List<ManifestEntry>> steps(ManifestEntry root, byte[] path) throws IOException {
         List<ManifestEntry> steps = new ArrayList<>();
@@ -164,7 +161,7 @@ public final class PieceReader implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** The entry with this name in a folder; empty also when {@code folder} is none. */
+    /** Returns the entry with this name in a folder; empty if it is absent or {@code folder} is not a folder. */
     public Optional<ManifestEntry> find(ManifestEntry folder, byte[] name) throws IOException {
         return folder.type() == ManifestEntry.Type.DIRECTORY
                 ? manifest.find(node(folder), name)
@@ -178,10 +175,9 @@ public final class PieceReader implements AutoCloseable {
     }
 
     /**
-     * Makes ready for a walk through these folders, unless the first one's node has come already. A failure shows when a
-     * node is needed.
+     * Prefetches the nodes of these folders, unless the first is already cached. Failures are deferred until a node is needed.
      *
-     * @param deep whether all folders below them will be walked, too
+     * @param recursive whether to prefetch their subfolders too
      */
     public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean deep) {
         Iterator<ManifestEntry> each = folders.iterator();
@@ -200,12 +196,12 @@ public final class PieceReader implements AutoCloseable {
         return decoder.data(id, one(storage, id.id()));
     }
 
-    /** The same, from one of the {@link #frames}. */
+    /** Verifies and decrypts a frame returned by {@link #frames}. */
     public synchronized byte[] chunk(Reference id, byte[] frame) throws IOException {
         return decoder.data(id, frame);
     }
 
-    /** The frames of some chunks, fetched with one question, and not checked yet. */
+    /** Fetches the frames of several chunks in one request, without verifying them. */
     public synchronized List<byte[]> frames(List<Reference> ids) throws IOException {
         List<byte[]> frames = new ArrayList<>();
         storage.read(ids.stream().map(Reference::id).toList(), (_, frame) -> frames.add(frame));
@@ -232,7 +228,7 @@ public final class PieceReader implements AutoCloseable {
         return found.getFirst();
     }
 
-    /** Why a chunk cannot be had, when that concerns this chunk alone; null for any other failure. */
+    /** Returns the message if the exception means that a single chunk is missing or corrupt; otherwise null. */
     public static @Nullable String damage(IOException e) {
         return switch (e) {
             case StoreException.Corrupt corrupt -> message(corrupt);

@@ -43,10 +43,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A writer is used once. Each thread of the source has a {@link Lane} of its own.
  */
 public final class PieceWriter {
-    /** Of one file or stream, in chunks of average size. Each 2,500 of them have a manifest node, which takes memory. */
+    /** Counted in chunks of average size. Bounds memory use, since every 2,500 chunks need a manifest node. */
     private static final long MOST_CHUNKS = 1 << 27;
 
-    /** Of one folder. Further nodes are sealed and offered again by the next backup. */
+    /** The limit per folder. The next backup seals and offers any further nodes again. */
     private static final int MOST_REMEMBERED_NODES = 1 << 14;
 
     private final Spec spec;
@@ -62,11 +62,11 @@ public final class PieceWriter {
     private final List<Lane> lanes = new CopyOnWriteArrayList<>();
 
     /**
-     * The piece to make.
+     * Describes the piece to write.
      *
      * @param record the catalog's fields; the writer completes the size and {@code optional}
-     * @param beside what the piece holds beside what its source reads
-     * @param scratchFolder for the {@link ScratchFile}s of long lists
+     * @param beside additional sources to store next to the main source
+     * @param scratchFolder holds the {@link ScratchFile}s of long chunk lists
      */
     public record Spec(
             UUID job,
@@ -74,12 +74,11 @@ public final class PieceWriter {
             Chunking chunking,
             Beside beside,
             TempFileFolder scratchFolder) {
-        /** With long lists in the system's temporary folder. */
+        /** Uses the system's temporary folder for scratch files. */
         public Spec(UUID job, CatalogRecord record, Chunking chunking, Beside beside) {
             this(job, record, chunking, beside, TempFileFolder.ofSystem());
         }
 
-        /** The same piece, with long lists in this folder. */
         public Spec withScratchFolder(TempFileFolder folder) {
             return new Spec(job, record, chunking, beside, folder);
         }
@@ -104,56 +103,54 @@ public final class PieceWriter {
         }
     }
 
-    /** Further sources of a piece, read first. They stand in its top folder, which its source writes by {@link Lane#top}. */
+    /** Additional sources of a piece, read before the main source. {@link Lane#top} adds them to the top folder. */
     public interface Beside {
-        /** There are none. */
+        /** No additional sources. */
         Beside NOTHING = (_, _) -> List.of();
 
-        /** Gives all data to the writer; each answer has the name that it is to have in the top folder. */
+        /** Writes the data of these sources, and returns their entries for the top folder. */
         List<Contents> readInto(PieceWriter writer, JobStorage storage) throws IOException;
     }
 
     /** Chunks that the storage has from an earlier backup: these are not sealed again. */
     public interface Earlier {
-        /** There are none. */
+        /** No earlier chunks. */
         Earlier NONE = _ -> null;
 
         /** The chunk with this fingerprint; null when it is not known. */
         @Nullable Reference find(ByteBuffer fingerprint);
     }
 
-    /** A method's half of a backup: the reading. */
+    /** Reads the data to back up; implemented by a method. */
     public interface Source {
         /** Gives all data to the writer's lanes, and returns when no thread uses a lane any more. */
         Contents readInto(PieceWriter writer) throws IOException;
 
-        /** Called when all data is durable at the storage. What this throws prevents the piece. */
+        /** Called once all data is durable at the storage. An exception prevents the commit. */
         default void beforeCommit() throws IOException {}
     }
 
     /**
-     * What a source has read. Bytes and files are all that the piece stands for, changed or not.
+     * The result of reading a source. The byte and file totals include unchanged data.
      *
      * @param top one file or one folder, with an empty name
      */
     public record Contents(ManifestEntry top, long bytes, long files) {}
 
-    /** How the storage answered the commit. */
+    /** The result of committing a piece. */
     public sealed interface Result {}
 
     /** The piece is durable; {@code header} is the id of its PIECE frame. */
     public record Committed(ChunkId header, ChunkId root, long bytes, long files)
             implements Result {}
 
-    /** There is no piece, because the storage lacks these chunks. A new writer has to send them again. */
+    /** The commit failed because the storage lacks these chunks. A new writer must send them again. */
     public record Lacking(List<ChunkId> chunks) implements Result {
-        /** Copies the list. */
         public Lacking {
             chunks = List.copyOf(chunks);
         }
     }
 
-    /** A writer that has sent nothing yet. */
     public PieceWriter(
             Spec spec,
             ClientKeys keys,
@@ -170,11 +167,11 @@ public final class PieceWriter {
     }
 
     /**
-     * Lets the source read, and commits the piece.
+     * Reads the source and commits the piece.
      *
-     * @throws CancellationException when the monitor was cancelled; what {@link #parts} knows of is kept
-     * @throws IOException when the source or the storage failed; nothing was committed, unless only the answer to the
-     *     commit was lost
+     * @throws CancellationException if the job was cancelled; the data tracked by {@link #parts} is checkpointed
+     * @throws IOException if the source or the storage failed; nothing was committed, unless only the commit's response was
+     *     lost
      */
     public Result write(Source source) throws IOException {
         monitor.session(storage);
@@ -183,7 +180,7 @@ public final class PieceWriter {
         try {
             beside = spec.beside().readInto(this, storage);
             Contents contents = withBeside(source.readInto(this));
-            // No folder has this entry, and the job may yet be stopped.
+            // Track the top entry, which is in no folder, in case the job is stopped now.
             parts.begun(() -> List.of(contents.top()));
             lanes.forEach(Lane::flush);
             Lane last = lanes.isEmpty() ? newLane() : lanes.getFirst();
@@ -214,7 +211,7 @@ public final class PieceWriter {
                 own.files() + beside.stream().mapToLong(Contents::files).sum());
     }
 
-    /** For a source that will not write its top folder by {@link Lane#top}, as soon as it knows. */
+    /** Fails if the piece has additional sources. A source calls this as soon as it knows that it cannot use {@link Lane#top}. */
     public void requireNothingBeside() throws JobFailed {
         if (!beside.isEmpty()) {
             throw new JobFailed(
@@ -232,17 +229,16 @@ public final class PieceWriter {
         return new RootNotes(monitor.omissions().list(), List.copyOf(treeMethods));
     }
 
-    /** What the job reports to. */
     public JobMonitor monitor() {
         return monitor;
     }
 
-    /** Sets the moments that the piece, or the next checkpoint, can restore. */
+    /** Sets the points in time to which the piece, or the next checkpoint, can restore. */
     public void covers(WalSource.Coverage moments) {
         fields = Map.of(WalSource.COVERS, moments.text());
     }
 
-    /** Commits a whole piece of what a source with one lane has so far; see {@link WalSource}. The source goes on. */
+    /** Commits the data so far as a complete piece, while the source continues. For single-lane sources; see {@link WalSource}. */
     public void checkpoint(Lane lane, Contents contents) throws IOException {
         lane.flush();
         Reference root = lane.manifest.root(contents.top(), rootNotes());
@@ -256,7 +252,7 @@ public final class PieceWriter {
         monitor.checkpointed(done.header());
     }
 
-    /** For a source that catches unchecked I/O errors: the cause of its own. A storage's is thrown on. */
+    /** Unwraps a source's unchecked I/O error. A storage failure is rethrown instead, since it must propagate. */
     public static IOException ofSource(UncheckedIOException e) {
         if (e instanceof ChunkUploader.Failed) {
             throw e;
@@ -294,7 +290,7 @@ public final class PieceWriter {
         return lane;
     }
 
-    /** Keeps the work of an interrupted backup, as far as the source says what is in progress. */
+    /** Returns the checkpointer, to which the source reports its files and folders in progress. */
     public PartPieces parts() {
         return parts;
     }
@@ -311,12 +307,12 @@ public final class PieceWriter {
 
         private Lane() {}
 
-        /** An empty list for the chunks of a stream. The lane's earlier lists cannot grow any more; all last until {@link #write} ends. */
+        /** Returns an empty chunk list, valid until {@link #write} ends. The lane's earlier lists can no longer grow. */
         public ChunkList newList() {
             return new ChunkList(scratch);
         }
 
-        /** @throws JobFailed when a file or stream with so much data is too large: 128 TiB with the default chunking */
+        /** @throws JobFailed if the size exceeds the limit for one file or stream: 128 TiB with the default chunking */
         public void requireSize(long bytes) throws JobFailed {
             long most = MOST_CHUNKS * spec.chunking().averageBytes();
             if (bytes > most) {
@@ -334,31 +330,31 @@ public final class PieceWriter {
         }
 
         /**
-         * Takes a whole content that is too small to be cut; keeps no array.
+         * Stores content that is too small to split as one chunk. Does not retain the array.
          *
-         * @param length from 1 to the chunking's smallest size, or to 32 KiB
+         * @param length from 1 to the chunking's minimum size, or to 32 KiB
          */
         public KnownChunk small(byte[] plain, int length, Earlier before) {
             monitor.countRead(length);
             return sink.data(plain, 0, length, before);
         }
 
-        /** The same, with the earlier chunks by fingerprint. */
+        /** Stores small content as one chunk, reusing an earlier chunk with the same fingerprint. */
         public KnownChunk small(byte[] plain, int length, Map<ByteBuffer, Reference> before) {
             return small(plain, length, before::get);
         }
 
-        /** Takes a block of a disk as one chunk; keeps no array. */
+        /** Stores a disk block as one chunk. Does not retain the array. */
         public KnownChunk block(byte[] plain, int length) {
             return small(plain, length, Earlier.NONE);
         }
 
         /**
-         * Reads a stream to its end, and leaves it open.
+         * Chunks and stores a stream, without closing it.
          *
-         * @param chunks gets each chunk as soon as it is cut; see {@link #newList}
-         * @return how many bytes the stream had
-         * @throws IOException when the stream failed, or is too long
+         * @param chunks receives each chunk as soon as it is cut; see {@link #newList}
+         * @return the number of bytes read
+         * @throws IOException if the stream fails or is too long
          */
         public long stream(InputStream in, Earlier before, List<KnownChunk> chunks)
                 throws IOException {
@@ -379,7 +375,7 @@ public final class PieceWriter {
             return bytes;
         }
 
-        /** The same, with the earlier chunks by fingerprint. */
+        /** Chunks and stores a stream, reusing earlier chunks with the same fingerprints. */
         public long stream(
                 InputStream in, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
                 throws IOException {
@@ -392,10 +388,10 @@ public final class PieceWriter {
         }
 
         /**
-         * As {@link #folder(List)}, for a folder that is backed up repeatedly.
+         * Like {@link #folder(List)}, but reuses unchanged nodes.
          *
-         * @param before its nodes in a piece that the storage has, by fingerprint: these are neither sealed nor offered again
-         * @param nodes gets its nodes of today, and its top one also by the fingerprint of all entries
+         * @param before the folder's nodes in a stored piece, by fingerprint; these are neither sealed nor offered again
+         * @param nodes receives the current nodes, plus the top node under the fingerprint of all entries
          */
         public Reference folder(
                 List<ManifestEntry> entries,
@@ -422,7 +418,7 @@ public final class PieceWriter {
             return top;
         }
 
-        /** As {@link #folder} for the piece's top folder, which also gets what is {@link Beside} the source. */
+        /** Writes the node of the piece's top folder, adding the entries of the {@link Beside} sources. */
         public Reference top(List<ManifestEntry> entries) throws IOException {
             hasTop = true;
             if (beside.isEmpty()) {
@@ -445,7 +441,7 @@ public final class PieceWriter {
             return manifest.joined(slices);
         }
 
-        /** Sends what the lane has gathered. A thread calls this before it idles: nodes wait for every lane. */
+        /** Uploads the lane's pending chunks. Must be called before the thread idles, since manifest nodes wait for every lane. */
         public void flush() {
             sink.flush();
         }

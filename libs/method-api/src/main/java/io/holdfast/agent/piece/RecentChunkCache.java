@@ -19,7 +19,7 @@ final class RecentChunkCache {
     /** Fingerprint, id, content key; a free slot is all zeros. */
     private final byte[] slots = new byte[SLOTS * SLOT_BYTES];
 
-    /** How to refer to the bytes with this fingerprint; null when they are not known (any more). */
+    /** Returns the cached reference for a fingerprint, or null. */
     synchronized @Nullable Reference get(ByteBuffer fingerprint) {
         int at = slot(fingerprint);
         if (!ByteBuffer.wrap(slots, at, ChunkSealer.FINGERPRINT_BYTES).equals(fingerprint)) {
@@ -45,7 +45,7 @@ final class RecentChunkCache {
         reference.copyKeyTo(slots, at + KEY_AT);
     }
 
-    /** A keyed hash: any of its bits are as good as random. */
+    /** A fingerprint is a keyed hash, so its leading bits are uniformly distributed. */
     private static int slot(ByteBuffer fingerprint) {
         return (fingerprint.getInt(fingerprint.position()) & SLOTS - 1) * SLOT_BYTES;
     }

@@ -22,14 +22,14 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A storage or a pool behind a {@link StorageTarget}: one session, and one stream of frames once needed. */
+/** A job's session with a storage or pool, through a {@link StorageTarget}. The upload stream is opened on first use. */
 public final class RemoteStorage implements JobStorage {
     private static final Logger log = LoggerFactory.getLogger(RemoteStorage.class);
 
-    /** Below the shortest time after which a storage may end an unused session. */
+    /** Shorter than the smallest session idle timeout of a storage. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(3);
 
-    /** Where sessions last long: thousands of jobs may call one storage. Below the time after which a channel disconnects. */
+    /** Long, since thousands of jobs may share a storage, but shorter than a channel's idle timeout. */
     private static final Duration RARE_KEEP_ALIVE = Duration.ofSeconds(30);
 
     private final StorageTarget client;
@@ -50,7 +50,11 @@ public final class RemoteStorage implements JobStorage {
         this.session = session;
     }
 
-    /** Opens a session. @throws RemoteException what the storage refused, or that it is away */
+    /**
+     * Opens a session.
+     *
+     * @throws RemoteException if the storage refuses or is unreachable
+     */
     public static RemoteStorage open(
             StorageTarget client, UUID job, String identifier, Purpose purpose, Ticket ticket)
             throws RemoteException {
@@ -60,7 +64,7 @@ public final class RemoteStorage implements JobStorage {
         return storage;
     }
 
-    /** A job can go for hours without a call: it compares files, or its dump waits for a lock. */
+    /** Pings the session, since a job can go hours without a call while it compares files or waits for a lock. */
     private void keepAlive() {
         while (true) {
             try {
@@ -95,15 +99,15 @@ public final class RemoteStorage implements JobStorage {
     }
 
     /**
-     * A storage walks the known pieces at a session's first question. Asked now, it does so while the source is read, and not
-     * after that: a backup with few changes has no other question before its end.
+     * Triggers the storage's walk of the known pieces, which happens on a session's first lookup, so that it overlaps with
+     * reading the source. A backup with few changes would otherwise make its first lookup at the end.
      */
     private void askEarly(ChunkId any) {
         try {
             var _ = client.missing(session, List.of(any));
         } catch (IOException | RuntimeException e) {
             log.debug(
-                    "the next question of session {} will fail, too: {}",
+                    "the warm-up lookup of session {} failed: {}",
                     session.id(),
                     e.toString());
         }
@@ -217,7 +221,7 @@ public final class RemoteStorage implements JobStorage {
         try {
             client.closeSession(session);
         } catch (RemoteException e) {
-            // The storage ends an idle session itself; its pins go then.
+            // The storage expires an idle session itself, and then releases its pins.
             log.info("session {} not closed: {}", session.id(), e.getMessage());
         }
     }

@@ -25,22 +25,21 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
     private long fileBytes;
     private boolean closed;
 
-    /** Not a channel, which the interruption of one thread would close for all. */
+    /** Not a FileChannel, which an interrupt of any one thread would close. */
     private @Nullable RandomAccessFile file;
 
-    /** An empty one, whose file will be in this folder. */
     public ScratchFile(TempFileFolder folder) {
         this.folder = folder;
     }
 
-    /** Zeroed memory: of the heap if it is little, else a mapped file that lasts until the segment is collected. */
+    /** Allocates zeroed memory: on the heap if small, otherwise in a mapped file that lives until the segment is collected. */
     public static MemorySegment allocate(TempFileFolder folder, long longs) {
         long bytes = Long.BYTES * longs;
         if (bytes <= 4 * MEMORY_BYTES) {
             return MemorySegment.ofArray(new long[(int) longs]);
         }
         try (ScratchFile scratch = new ScratchFile(folder)) {
-            // Written, so that a full disk shows here and not at an access.
+            // Write the zeros, so that a full disk fails here rather than on a memory access.
             byte[] zeros = new byte[MEMORY_BYTES];
             while (scratch.size() < bytes) {
                 scratch.append(zeros);
@@ -65,12 +64,11 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
         return fileBytes + tailBytes;
     }
 
-    /** How much heap it takes now, in bytes. */
+    /** Returns the current heap use in bytes. */
     public synchronized int memory() {
         return tail.length;
     }
 
-    /** Appends these bytes. */
     public synchronized void append(byte[] bytes) {
         requireOpen();
         if (tailBytes + bytes.length > MEMORY_BYTES) {

@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 
 /** Limits the upload rate of all jobs of an agent together. Thread-safe. */
 public final class UploadRateLimiter {
-    /** What was not sent lately may be made up for, for so long. */
+    /** The longest idle time that can be made up for with a burst. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final long SLEEP_MILLIS = 100;
@@ -25,7 +25,6 @@ public final class UploadRateLimiter {
     /** A token is a nanosecond of sending, since each call has its own rate. */
     private final Bucket time;
 
-    /** A pace that has sent nothing yet. */
     public UploadRateLimiter(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.time = TokenBucketFactory.full(BURST_NANOS, Duration.ofNanos(1), nanoClock);
@@ -33,17 +32,16 @@ public final class UploadRateLimiter {
     }
 
     /**
-     * Takes the time that it needs to send something.
+     * Reserves the time needed to send {@code bytes}, and returns the nanoseconds to wait before sending.
      *
-     * @param bytesPerSecond positive
-     * @return nanoseconds to wait before it is sent
+     * @param bytesPerSecond must be positive
      */
     public long take(long bytes, long bytesPerSecond) {
         long nanos = Math.max(1, (long) (bytes * 1e9 / bytesPerSecond));
         return Math.max(0, time.consumeIgnoringRateLimits(nanos) - nanos);
     }
 
-    /** The same storage, to which no more than that is sent. */
+    /** Returns a view of the storage whose uploads are limited to the given rate. */
     public JobStorage limit(JobStorage storage, long bytesPerSecond, JobMonitor monitor) {
         return new Limited(storage, bytesPerSecond, monitor);
     }
@@ -62,7 +60,7 @@ public final class UploadRateLimiter {
         @Override
         public void put(byte[] frame) throws IOException {
             long until = nanoClock.getAsLong() + take(frame.length, bytesPerSecond);
-            // What is sent after the end says what had been sent before it: that does not wait.
+            // After a cancellation, the frames of the final checkpoint are not throttled.
             for (long left;
                     (left = until - nanoClock.getAsLong()) > 0 && !monitor.isCancelled(); ) {
                 try {

@@ -22,7 +22,7 @@ public final class AgentAllowListFiles {
                 && !file.permissions().contains(PosixFilePermission.OTHERS_WRITE);
     }
 
-    /** Refuses a file that others may change or replace, as far up as {@code top}. */
+    /** Fails if other users can write the file or any of its parent folders up to {@code top}. */
     public static void require(Path file, Path top) throws IOException {
         for (Path at = file; at != null && at.startsWith(top); at = at.getParent()) {
             if (!isOwn(at)) {
@@ -33,7 +33,6 @@ public final class AgentAllowListFiles {
         }
     }
 
-    /** Refuses a program that is there, but that this process may not run. */
     public static void requireExecutable(Path file) throws JobFailed {
         if (!Files.isExecutable(file)) {
             throw new JobFailed(
@@ -41,7 +40,7 @@ public final class AgentAllowListFiles {
         }
     }
 
-    /** The lines of such a file that say something, stripped; none when it is not there. */
+    /** Returns the stripped lines of a write-protected file, without blanks and comments; empty if the file is missing. */
     public static List<String> lines(Path file, Path top) throws IOException {
         if (!Files.exists(file)) {
             return List.of();

@@ -5,17 +5,16 @@ import java.io.InputStream;
 
 /** An input stream whose content is produced block by block. Not thread-safe. */
 public abstract class BlockInputStream extends InputStream {
-    /** What {@link #next} answers when there is no more. */
+    /** Returned by {@link #nextBlock} at the end of the stream. */
     protected static final byte[] END = {};
 
     private byte[] block = END;
     private int at;
     private boolean ended;
 
-    /** A stream that has not begun. */
     protected BlockInputStream() {}
 
-    /** The next bytes; none at the end, and it is not asked again then. */
+    /** Returns the next block, or an empty array at the end, after which it is not called again. */
     protected abstract byte[] next() throws IOException;
 
     private boolean hasMore() throws IOException {

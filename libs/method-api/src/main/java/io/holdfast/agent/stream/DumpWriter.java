@@ -37,11 +37,7 @@ public final class DumpWriter {
 
     private List<PieceWriter.Contents> tree = List.of();
 
-    /**
-     * What all folders of one source share.
-     *
-     * @param source the one that is dumped
-     */
+    /** State shared by all folders of the source being dumped. */
     record Context(
             PieceWriter writer,
             PieceWriter.Lane lane,
@@ -62,12 +58,10 @@ public final class DumpWriter {
         this.context = context;
     }
 
-    /** What the job reports to. */
     public JobMonitor monitor() {
         return context.writer().monitor();
     }
 
-    /** The backup's job. */
     public UUID job() {
         return context.backup().piece().job();
     }
@@ -88,10 +82,9 @@ public final class DumpWriter {
     }
 
     /**
-     * Stores a stream to its end, and leaves it open.
+     * Stores a stream as a file, without closing it, and returns its size in bytes.
      *
-     * @param name of a file: not empty, without a slash
-     * @return how many bytes it had
+     * @param name the file name: not empty, and without a slash
      */
     public long add(String name, InputStream in) throws IOException {
         ChunkList chunks = context.lane().newList();
@@ -102,12 +95,16 @@ public final class DumpWriter {
         return size;
     }
 
-    /** Stores some bytes. */
+    /** Stores the bytes as a file. */
     public long add(String name, byte[] bytes) throws IOException {
         return add(name, new ByteArrayInputStream(bytes));
     }
 
-    /** Stores what a program writes. @throws IOException unless it ends with exit code 0 */
+    /**
+     * Stores a program's standard output as a file.
+     *
+     * @throws IOException unless the program exits with code 0
+     */
     public long add(String name, ExternalProgram program) throws IOException {
         try (InputStream written = open(program)) {
             return add(name, written);
@@ -142,9 +139,9 @@ public final class DumpWriter {
     }
 
     /**
-     * Stores a remote tree, and keeps no file that another version of its method has fetched: that version may have fetched it wrongly.
+     * Stores a remote tree. Files fetched by another version of the method are fetched again, in case that version had a bug.
      *
-     * @param method its name and version
+     * @param method the method's name and version
      */
     public void addTree(TreeListing listing, TreeSource source, String method) throws IOException {
         context.writer().addTreeMethod(method);
@@ -164,37 +161,37 @@ public final class DumpWriter {
         tree = new TreeWriter(context.lane(), monitor(), source, base).write(listing);
     }
 
-    /** What a program writes, for who reads it on its way into {@link #add}. Closing it ends the program. */
+    /** Starts a program and returns its output, for callers that process it before {@link #add}. Closing it kills the program. */
     public InputStream open(ExternalProgram program) throws IOException {
         return program.output(monitor(), InputStream.nullInputStream());
     }
 
     /**
-     * Notes a short fact as the name of an empty file, {@code key=value}. People see it in a listing, and the next backup
-     * can read it, which it cannot any content.
+     * Stores a short value as an empty file named {@code key=value}. It shows in listings, and is available to the next backup,
+     * which cannot read file contents.
      */
     public void note(String key, String value) {
         streams.keySet().removeIf(name -> name.startsWith(key + "="));
         put(key + "=" + value, 0, List.of());
     }
 
-    /** Takes a stream back. */
+    /** Removes a previously added stream or folder. */
     public void remove(String name) {
         streams.remove(name);
         folders.remove(name);
     }
 
-    /** A folder in this one. What is in it does not count where the sizes of two dumps are compared. */
+    /** Returns the writer of a subfolder. Its contents are ignored when the sizes of two dumps are compared. */
     public DumpWriter folder(String name) {
         return folders.computeIfAbsent(name, _ -> new DumpWriter(context));
     }
 
-    /** The last dump of this source, if the storage has it. Its streams cannot be read, but {@link #keep} takes them. */
+    /** Returns this source's previous dump, if stored. Its streams cannot be read, only passed to {@link #reuseStreams}. */
     public Optional<StoredDump> before() throws IOException {
         return newest(context.source());
     }
 
-    /** As {@link #before}, of another source that the order names a piece of. */
+    /** Like {@link #previousDump}, for another source whose piece the order names. */
     public Optional<StoredDump> newest(String source) throws IOException {
         return context.earlier().find(source);
     }
@@ -204,7 +201,7 @@ public final class DumpWriter {
         closed.put(name, folder.contentsAs(utf8(name)));
     }
 
-    /** Writes a {@link #folder} for good, so that checkpoints do not write it again. Does nothing if there is none. */
+    /** Finalizes a {@link #folder}, so that checkpoints do not write it again. Does nothing if it does not exist. */
     public void closeFolder(String name) throws IOException {
         DumpWriter folder = folders.remove(name);
         if (folder != null) {
@@ -222,12 +219,12 @@ public final class DumpWriter {
         context.writer().checkpoint(context.lane(), written(""));
     }
 
-    /** Adds the streams and notes of {@link #before}, without its folders. Nothing is read, sent or stored for it. */
+    /** Adds the streams and notes of an earlier dump by reference, without its folders. No data is read or sent. */
     public void keep(StoredDump before) {
         ByteBuffer noFingerprint = ByteBuffer.allocate(ChunkSealer.FINGERPRINT_BYTES);
         before.files()
                 .forEach((name, file) -> {
-                    // A copy: a part piece may need the list when the earlier backup is closed.
+                    // Copy the list: a part piece may need it after the earlier backup is closed.
                     ChunkList chunks = context.lane().newList();
                     file.content()
                             .forEach(chunk -> chunks.add(new KnownChunk(chunk, noFingerprint)));
@@ -242,13 +239,12 @@ public final class DumpWriter {
                         utf8(name), attributes(0600, context.micros()), size, 0, content));
     }
 
-    /** Of the streams that stand in this very folder, or of its tree. */
+    /** Returns the total size of this folder's streams or remote tree, excluding subfolders created by {@link #folder}. */
     long ownBytes() {
         return streams.values().stream().mapToLong(ManifestEntry::size).sum()
                 + tree.stream().mapToLong(PieceWriter.Contents::bytes).sum();
     }
 
-    /** Writes the folder's node. */
     PieceWriter.Contents written(String name) throws IOException {
         List<PieceWriter.Contents> all = new ArrayList<>(tree);
         all.addAll(closed.values());
@@ -259,7 +255,7 @@ public final class DumpWriter {
         return folder(context.lane(), name, context.micros(), all);
     }
 
-    /** Writes a folder of what is written already. */
+    /** Writes the node of a folder whose children are already written. */
     static PieceWriter.Contents folder(
             PieceWriter.Lane lane, String name, long micros, List<PieceWriter.Contents> all)
             throws IOException {
@@ -277,7 +273,7 @@ public final class DumpWriter {
                 all.stream().mapToLong(PieceWriter.Contents::files).sum());
     }
 
-    /** Where a dump is restored as files, root alone may read them. */
+    /** Returns attributes with root as owner, so that only root can read a dump restored as files. */
     static FileAttributes attributes(int mode, long micros) {
         return attributes(
                 mode,

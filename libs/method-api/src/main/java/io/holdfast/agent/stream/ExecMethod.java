@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * <caption>What is in that folder</caption>
  * <tr><td>{@code backup}</td><td>writes the data to stdout</td></tr>
  * <tr><td>{@code restore}</td><td>reads it from stdin</td></tr>
- * <tr><td>{@code restore-foreign}</td><td>the same for another client's piece, which may be a thief's</td></tr>
+ * <tr><td>{@code restore-foreign}</td><td>the same for another client's piece, which is untrusted</td></tr>
  * <tr><td>{@code parameters}</td><td>the parameters that an identifier may have, one a line; they become arguments</td></tr>
  * </table>
  *
@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 public record ExecMethod(String name, String version, Path home) implements StreamMethod {
     private static final String STREAM = "stream";
 
-    /** WHAT has no sign that means something to a shell, and is no option. */
+    /** Excludes shell metacharacters, and a leading dash that would look like an option. */
     private static final Pattern LOCATION =
             Pattern.compile("(\\w[\\w.-]{0,99})(?:/(\\w[\\w.-]{0,127}))?");
 

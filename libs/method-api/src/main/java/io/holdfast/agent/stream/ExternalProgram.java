@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * {@link #with}, since all local users can read command lines. Immutable.
  */
 public final class ExternalProgram {
-    /** Where programs are looked for. */
+    /** The default search path for programs. */
     public static final String PATH =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -41,12 +41,12 @@ public final class ExternalProgram {
         this.command = List.copyOf(command);
     }
 
-    /** @param name what the job's log and errors call it */
+    /** @param name the program's name in the job's log and in errors */
     public static ExternalProgram of(String name, List<String> command) {
         return new ExternalProgram(name, command);
     }
 
-    /** A program of the system, by its name. */
+    /** Returns a program named after the first word of its command. */
     public static ExternalProgram of(String... command) {
         return new ExternalProgram(command[0], List.of(command));
     }
@@ -63,17 +63,16 @@ public final class ExternalProgram {
         return copy;
     }
 
-    /** With more arguments. */
+    /** Returns a copy with the arguments appended. */
     public ExternalProgram and(String... arguments) {
         return and(List.of(arguments));
     }
 
-    /** With more arguments. */
+    /** Returns a copy with the arguments appended. */
     public ExternalProgram and(List<String> arguments) {
         return copy(Stream.concat(command.stream(), arguments.stream()).toList());
     }
 
-    /** With a variable in its environment. */
     public ExternalProgram with(String variable, String value) {
         ExternalProgram copy = copy(command);
         copy.environment = new HashMap<>(environment);
@@ -81,14 +80,14 @@ public final class ExternalProgram {
         return copy;
     }
 
-    /** In this folder, instead of {@code /}. */
+    /** Returns a copy that runs in this folder instead of {@code /}. */
     public ExternalProgram in(Path workingFolder) {
         ExternalProgram copy = copy(command);
         copy.folder = workingFolder;
         return copy;
     }
 
-    /** As a user, by name or number; empty for the agent's own. Only an agent that runs as root can be another one. */
+    /** Returns a copy that runs as a user, given by name or uid; empty for the agent's user. Switching users requires root. */
     public ExternalProgram as(String otherUser) {
         ExternalProgram copy = copy(command);
         copy.user = otherUser;
@@ -102,33 +101,37 @@ public final class ExternalProgram {
         return copy;
     }
 
-    /** One that may end well before it has read all its input. */
+    /** Returns a copy that may exit successfully without reading all its input. */
     public ExternalProgram mayStopReading() {
         ExternalProgram copy = copy(command);
         copy.readsAll = false;
         return copy;
     }
 
-    /** With stderr in its output instead of the job's log, for a caller that reads its messages. */
+    /** Returns a copy whose stderr goes to its output instead of the job's log. */
     public ExternalProgram mergingErrors() {
         ExternalProgram copy = copy(command);
         copy.mergesErrors = true;
         return copy;
     }
 
-    /** Started by a command that confines it. That command chooses the user, so {@link #as} does not count. */
+    /** Returns a copy started through a sandbox command. That command chooses the user, so {@link #runAs} is ignored. */
     public ExternalProgram wrappedIn(List<String> confining) {
         ExternalProgram copy = copy(command);
         copy.wrapper = List.copyOf(confining);
         return copy;
     }
 
-    /** The file that would run. @throws JobFailed when it is not installed */
+    /**
+     * Returns the path of the executable.
+     *
+     * @throws JobFailed if it is not installed
+     */
     public Path file() throws JobFailed {
         return Path.of(located(command.getFirst()));
     }
 
-    /** Starts it. The caller closes the answer. */
+    /** Starts the program. The caller must close the result. */
     public RunningProgram start(JobMonitor monitor) throws IOException {
         monitor.checkCancelled();
         List<String> line = new ArrayList<>(wrapper.isEmpty() ? asUser(monitor) : wrapper);
@@ -160,7 +163,7 @@ public final class ExternalProgram {
                 throw new JobFailed(
                         "There is no user '" + user + "' here, as whom " + name + " is to run");
             }
-            groups = List.of("--regid=" + user, "--clear-groups"); // as that of a container
+            groups = List.of("--regid=" + user, "--clear-groups"); // a uid without an account, as in containers
         }
         monitor.checkCancelled();
         return Stream.of(List.of(located("setpriv"), "--reuid=" + user), groups, List.of("--"))
@@ -180,10 +183,10 @@ public final class ExternalProgram {
     }
 
     /**
-     * Starts it, and gives it an input in the background. When reading the input fails, the program is killed and never sees
-     * its end.
+     * Starts the program and feeds it {@code input} in the background. If reading the input fails, the program is killed
+     * without seeing end of input.
      *
-     * @return what it writes; that ends only when the program has ended well. Closing it kills the program
+     * @return its standard output, which reaches EOF only after a successful exit; closing it kills the program
      */
     public InputStream output(JobMonitor monitor, InputStream input) throws IOException {
         RunningProgram running = start(monitor);
@@ -191,20 +194,20 @@ public final class ExternalProgram {
         return running.stdout();
     }
 
-    /** Runs it to its end, as {@link #output}. What it writes goes to the job's log. */
+    /** Runs the program to completion, sending its output to the job's log. Input is fed as in {@link #openOutput}. */
     public void run(JobMonitor monitor, InputStream input) throws IOException {
         try (InputStream said = output(monitor, input)) {
             new ProgramOutput(line -> monitor.say(name, line)).read(said);
         }
     }
 
-    /** Runs it to its end, and answers the little that it writes, without the last line break. */
+    /** Runs the program to completion, and returns its output (up to 16 MiB) without the trailing newline. */
     public String text(JobMonitor monitor, String input) throws IOException {
         String text = new String(bytes(monitor, input), StandardCharsets.UTF_8);
         return text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;
     }
 
-    /** As {@link #text}, byte for byte. */
+    /** Like {@link #runForText}, but returns the raw output. */
     public byte[] bytes(JobMonitor monitor, String input) throws IOException {
         try (InputStream said =
                 mayStopReading()

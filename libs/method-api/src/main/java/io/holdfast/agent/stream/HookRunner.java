@@ -35,16 +35,15 @@ public final class HookRunner {
     private final String runner;
     private final String namer;
 
-    /** @param folder where an agent's programs are; it need not exist */
+    /** @param folder holds the agent's hooks; need not exist */
     public HookRunner(Path folder) {
         this(folder, "agent", "client");
     }
 
     /**
-     * Programs in a folder, which need not exist.
-     *
-     * @param runner who runs them, for errors: {@code node}
-     * @param namer what names them, for errors: {@code alert}
+     * @param folder holds the hooks; need not exist
+     * @param processKind the process that runs them, for error messages, such as {@code node}
+     * @param resourceKind the resource that names them, for error messages, such as {@code alert}
      */
     public HookRunner(Path folder, String runner, String namer) {
         this.folder = folder;
@@ -52,19 +51,17 @@ public final class HookRunner {
         this.namer = namer;
     }
 
-    /** Asked while a program runs; what it throws ends the program. */
+    /** Polled while a hook runs; an exception kills the hook. */
     private interface Watch {
         void look() throws IOException;
     }
 
     /**
-     * Runs a program, and waits until it has ended.
+     * Runs a hook and waits for it to exit.
      *
-     * @param tells what the program gets to know, as environment variables
-     * @param stops whether it is ended when the job is cancelled
-     * @throws io.holdfast.standard.FormatException when the name leads elsewhere
-     * @throws IOException when it is not there, may not run, fails, or takes too long: then it has been ended, with all
-     *     that it had started
+     * @param cancellable whether cancelling the job kills the hook
+     * @throws io.holdfast.standard.FormatException if the name is not a plain file name
+     * @throws IOException if the hook is missing, not allowed, fails or times out; a timeout kills it and its descendants
      */
     public void run(
             String name,
@@ -83,9 +80,9 @@ public final class HookRunner {
     }
 
     /**
-     * Runs a program that may read some input, and waits until it has ended.
+     * Runs a hook with the given standard input, and waits for it to exit.
      *
-     * @throws IOException when it may not run, takes too long, or fails: then with its last line
+     * @throws IOException if the hook is not allowed, times out or fails; a failure quotes its last output line
      */
     public void run(String name, Duration limit, Map<String, String> tells, byte[] input)
             throws IOException {
@@ -179,7 +176,7 @@ public final class HookRunner {
         try (OutputStream in = process.getOutputStream()) {
             in.write(input);
         } catch (IOException e) {
-            // It need not read: its exit code counts.
+            // The hook need not read its input; only the exit code matters.
         }
     }
 
@@ -187,11 +184,11 @@ public final class HookRunner {
         try (InputStream output = process.getInputStream()) {
             said.read(output);
         } catch (IOException e) {
-            // It was ended, and what it had to say with it.
+            // The hook was killed, so there is no more output.
         }
     }
 
-    /** Refuses a program that is not there, or that others may change. @throws IOException saying which */
+    /** @throws IOException if the hook is missing, not executable, or writable by other users */
     public void requireOwn(String name) throws IOException {
         BackupRules.requireProgram(name);
         Path program = folder.resolve(name);

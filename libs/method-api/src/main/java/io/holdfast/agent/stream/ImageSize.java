@@ -3,10 +3,10 @@ package io.holdfast.agent.stream;
 import java.util.Optional;
 
 /**
- * The size of a disk that {@link DumpWriter#addImage} has stored.
+ * The size of a disk stored by {@link DumpWriter#addImage}.
  *
- * @param bytes as its guest sees it
- * @param dataBytes without its blocks of zeros
+ * @param bytes the virtual size
+ * @param dataBytes the size without all-zero blocks
  */
 public record ImageSize(long bytes, long dataBytes) {
     /** Empty if the backup has no such stream. */

@@ -22,7 +22,7 @@ import java.util.Optional;
  * previous backup without reading it. Used once.
  */
 final class ImageWriter {
-    /** The least that a changed byte costs. Smaller blocks would cost the store's index more than they save. */
+    /** The granularity of change. Smaller blocks would add more to the store's index than they save. */
     static final int BLOCK_BYTES = 512 << 10;
 
     private static final byte[] ZEROS = new byte[BLOCK_BYTES];
@@ -93,11 +93,11 @@ final class ImageWriter {
         } else if (holes.size() < ManifestEntry.MAX_HOLES) {
             holes.add(new Hole(at, length));
         } else {
-            chunks.add(lane.block(ZEROS, length)); // stored once
+            chunks.add(lane.block(ZEROS, length)); // deduplicated
         }
     }
 
-    /** Whether an entry is of a disk of this size, with one chunk for each block outside its holes. */
+    /** Whether the entry is an image of this size, with one chunk for each block outside its holes. */
     private static boolean hasBlocks(ManifestEntry entry, long size) {
         return entry.size() == size
                 && entry.offset() == 0

@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
 
-/** A program's messages, truncated to fit a job's log. One thread reads, any may ask. */
+/** A program's messages, truncated to fit a job's log. One thread reads the stream; any thread may get the last lines. */
 public final class ProgramOutput {
     private static final int MOST_LINES = 100;
     private static final int MOST_CHARS = 500;
@@ -25,17 +25,16 @@ public final class ProgramOutput {
         this.log = log;
     }
 
-    /** Reads to the end. */
     public void read(InputStream stream) throws IOException {
         read(stream, _ -> {});
     }
 
-    /** Takes lines, and ends the reading by throwing. */
+    /** Receives each line; throws to stop the reading. */
     public interface Listener {
         void line(String line) throws IOException;
     }
 
-    /** Reads to the end, and gives every line that is not empty to a listener, too. */
+    /** Reads the stream to its end, and also passes each non-empty line to the listener. */
     public void read(InputStream stream, Listener listener) throws IOException {
         Reader in = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
         StringBuilder line = new StringBuilder();
@@ -69,7 +68,7 @@ public final class ProgramOutput {
         return last.isEmpty() ? "" : last.getLast();
     }
 
-    /** The last few lines as one: an error often has a detail and a hint after it. */
+    /** Returns the last few lines joined, since an error is often followed by a detail and a hint. */
     public synchronized String lastLines() {
         return String.join(" ", last.stream().map(String::strip).toList());
     }

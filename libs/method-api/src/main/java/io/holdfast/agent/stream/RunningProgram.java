@@ -22,13 +22,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link ExternalProgram} that has started. It is killed, with all that it has started, when the job is cancelled or this is closed.
- * What it writes to stderr goes to the job's log, and into the error when it fails.
+ * A started {@link ExternalProgram}. It is killed with its descendants on close, or when the job is cancelled. Its stderr goes
+ * to the job's log, and into the error message if it fails.
  */
 public final class RunningProgram implements AutoCloseable {
     private static final int BLOCK_BYTES = 1 << 16;
 
-    /** A pipe holds 64 KiB. With 4 MiB more, the program goes on while a chunk is sealed. */
+    /** Adds 4 MiB to the pipe's 64 KiB, so that the program does not block while a chunk is sealed. */
     private static final int BLOCKS = 64;
 
     private static final long POLL_MILLIS = 100;
@@ -60,33 +60,33 @@ public final class RunningProgram implements AutoCloseable {
         var _ = thread("watch", this::watch);
     }
 
-    /** Reading a pipe would pin a virtual thread. */
+    /** Starts a platform thread, since reading a pipe would pin a virtual thread. */
     private Thread thread(String role, Runnable work) {
         return Thread.ofPlatform().daemon().name(name + "-" + role).start(work);
     }
 
-    /** What the program reads. The caller flushes and closes it. */
+    /** Returns the program's standard input. The caller must flush and close it. */
     public OutputStream stdin() {
         return process.getOutputStream();
     }
 
-    /** What it writes. This stream ends only when the program has ended well; closing it is {@link #close}. */
+    /** Returns the program's standard output, which reaches EOF only after a successful exit. Closing it calls {@link #close}. */
     public InputStream stdout() {
         return stdout;
     }
 
-    /** Writes a text to a program that answers in {@link #line}s. */
+    /** Writes text to standard input and flushes it. Use {@link #readLine} for the response. */
     public void tell(String text) throws IOException {
         try {
             stdin().write(text.getBytes(StandardCharsets.UTF_8));
             stdin().flush();
         } catch (IOException e) {
-            finish(); // how it has ended says more than the broken pipe
+            finish(); // the exit status is more informative than a broken pipe
             throw new JobFailed(name + " has ended too early");
         }
     }
 
-    /** Waits for its next line, of at most 64 KiB; without the line break. */
+    /** Waits for the next output line, of at most 64 KiB, and returns it without the line break. */
     public String line() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int b = stdout.read(); b != '\n'; b = stdout.read()) {
@@ -98,17 +98,20 @@ public final class RunningProgram implements AutoCloseable {
         return line.toString(StandardCharsets.UTF_8);
     }
 
-    /** Whether it has not ended yet. */
     public boolean isAlive() {
         return process.isAlive();
     }
 
-    /** Ends its input, drops the rest of its output, and waits. @throws IOException unless it ends with exit code 0 */
+    /**
+     * Closes the program's input, discards its remaining output, and waits for it.
+     *
+     * @throws IOException unless it exits with code 0
+     */
     public void finish() throws IOException {
         try {
             stdin().close();
         } catch (IOException e) {
-            // It has ended already, and its exit code says how.
+            // The program has already exited; its exit code is checked below.
         }
         stdout.transferTo(OutputStream.nullOutputStream());
     }
@@ -130,7 +133,7 @@ public final class RunningProgram implements AutoCloseable {
         }
     }
 
-    /** Writes a block, or the end for a negative count. False when the program reads no more. */
+    /** Writes a block to stdin, or closes stdin if {@code count} is negative. Returns false if the program has stopped reading. */
     private boolean offer(byte[] block, int count, boolean readsAll) {
         try {
             if (count < 0) {
@@ -150,7 +153,7 @@ public final class RunningProgram implements AutoCloseable {
         try {
             output.read(process.getErrorStream());
         } catch (IOException e) {
-            // It was ended, and what it had to say with it.
+            // The program was killed, so there is no more output.
         }
     }
 
@@ -252,8 +255,8 @@ public final class RunningProgram implements AutoCloseable {
     }
 
     /**
-     * Kills what still runs. All its processes are stopped before the first one dies: none of them takes the death of
-     * another for the end of its input.
+     * Kills the program and its descendants. All are suspended first, so that none mistakes another's death for the end of its
+     * input.
      */
     @Override
     public synchronized void close() {

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads a method's {@code KEY = VALUE} lines on the client, as the databases' own configuration files write them. */
+/** Parses a method's {@code KEY = VALUE} file on the client, in the syntax of the databases' own configuration files. */
 public final class SettingsFile {
     private static final Pattern VALUE =
             Pattern.compile(
@@ -24,7 +24,10 @@ public final class SettingsFile {
 
     private SettingsFile() {}
 
-    /** The settings; none if the file is missing. See {@link AgentAllowListFiles#require} for {@code top}. */
+    /**
+     * Returns the settings; empty if the file is missing. See {@link AgentAllowListFiles#requireWriteProtected} for {@code
+     * top}.
+     */
     public static Map<String, String> read(Path file, Path top, List<String> keys)
             throws IOException {
         Map<String, String> settings = new HashMap<>();
@@ -40,7 +43,7 @@ public final class SettingsFile {
             }
             String[] parts = line.split("=", 2);
             if (parts.length < 2 || !keys.contains(parts[0].strip())) {
-                // The line is not repeated: it may be a password.
+                // Do not quote the line: it may contain a password.
                 throw new JobFailed(
                         file + " has a line that is not KEY = VALUE, with one of " + keys);
             }

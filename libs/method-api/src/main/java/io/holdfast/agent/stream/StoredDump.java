@@ -43,13 +43,16 @@ public final class StoredDump {
     private static final long MOST_MEMORY = 64L << 20;
     private static final int MOST_NAME_BYTES = 255;
 
-    /** Fetched with one question, for which a storage waits once. They stay sealed: only what packs well has chunks of the largest size. */
+    /**
+     * Saves round trips. The chunks are buffered sealed, which bounds memory: only compressible data yields maximum-size
+     * chunks.
+     */
     private static final int CHUNKS = 16;
 
-    /** Of a hole that is written to a device between two checks for a cancel. */
+    /** A hole is zeroed in steps of this size, with a cancellation check between them. */
     private static final long ZEROS_AT_ONCE = 64L << 20;
 
-    /** The note of a database that a program from before ADR 39 had loaded from a stranger's dump. */
+    /** Marks a database that a release before ADR 39 loaded from an untrusted dump. */
     private static final String GUEST = "guest";
 
     private final PieceReader piece;
@@ -109,7 +112,7 @@ public final class StoredDump {
         return Optional.empty();
     }
 
-    /** The dump at a path below the root of a piece, for a server that is thrown away. */
+    /** Opens the dump at a path below a piece's root, for a test load into a temporary server. */
     public static StoredDump forScratchServer(PieceReader piece, String path, JobMonitor monitor)
             throws IOException {
         RestoreOrder order =
@@ -118,7 +121,7 @@ public final class StoredDump {
                 .orElseThrow(() -> new JobFailed("This backup has no dump at '" + path + "'"));
     }
 
-    /** The restore that gives a dump to a method. */
+    /** Returns a restore that opens the ordered dump and passes it to the loader. */
     static Method.Transfer transfer(Method.Restore restore, StreamMethod.Loader loading) {
         RestoreOrder order = restore.order();
         if (order.getIncludeCount() > 0
@@ -163,7 +166,7 @@ public final class StoredDump {
         };
     }
 
-    /** Why a dump is {@link #foreign}, and how to vouch for it; empty when it is not. */
+    /** Explains why the dump is untrusted and how to override that; empty if it is trusted. */
     private Optional<String> doubt(Identifier output) {
         if (!foreign()) {
             return Optional.empty();
@@ -189,25 +192,20 @@ public final class StoredDump {
                         .formatted(why, vouched.replace("'", "%27")));
     }
 
-    /** What the job reports to. */
     public JobMonitor monitor() {
         return monitor;
     }
 
-    /** The job that reads it. */
     public UUID job() {
         return job;
     }
 
-    /**
-     * Whether it may have been written to take over this machine: it is another client's or another machine's, or of one that was revoked since, and
-     * nobody vouches for it.
-     */
+    /** Whether the dump must be treated as hostile: it has a {@link #hasForeignOrigin foreign origin} and is not marked trusted. */
     public boolean foreign() {
         return isStrangers() && !order.getTrusted();
     }
 
-    /** As {@link #foreign}, whether or not somebody vouches for it. */
+    /** Whether the dump comes from another client or machine, a since-revoked client, or a database loaded from such a dump. */
     public boolean isStrangers() {
         return order.hasGrant()
                 || order.getRevoked()
@@ -215,16 +213,15 @@ public final class StoredDump {
                 || note(GUEST).isPresent();
     }
 
-    /** Whether the cluster state has a database of the target's server as a source of the client that has made the dump, and restores it. */
+    /** Whether the dump's own client is restoring it, and has this database of the target server as a configured source. */
     public boolean isOwnSource(String database) {
         return !order.hasGrant() && order.getOwnSourceList().contains(database);
     }
 
     /**
-     * For a method that cannot confine what a dump does (ADR 39).
+     * Refuses an untrusted dump. For methods that cannot confine what a dump does (ADR 39).
      *
      * @param danger what the dump could do, as a sentence without its full stop
-     * @throws JobFailed when it is {@link #foreign}
      */
     public void requireTrusted(String danger) throws JobFailed {
         if (foreign()) {
@@ -235,13 +232,12 @@ public final class StoredDump {
         }
     }
 
-    /** A refusal that would not be if somebody vouched for the dump. Only to such a one the job adds how. */
+    /** Returns a refusal that marking the dump as trusted would avoid. The job appends instructions for doing so. */
     JobFailed forLackOfTrust(String message) {
         wantsTrust = true;
         return JobFailed.refusal(message);
     }
 
-    /** Whether nothing may be changed. */
     public boolean dryRun() {
         return order.getDryRun();
     }
@@ -251,12 +247,12 @@ public final class StoredDump {
         return order.getOverwrite() == RestoreOrder.Overwrite.ALWAYS;
     }
 
-    /** Of its streams and notes, sorted. */
+    /** Returns the sorted names of the dump's streams and notes. */
     public List<String> names() {
         return List.copyOf(files.keySet());
     }
 
-    /** What {@link DumpWriter#note} has noted. */
+    /** Returns a value stored by {@link DumpWriter#addNote}. */
     public Optional<String> note(String key) {
         return files.tailMap(key + "=").keySet().stream()
                 .findFirst()
@@ -264,7 +260,7 @@ public final class StoredDump {
                 .map(name -> name.substring(key.length() + 1));
     }
 
-    /** What {@link DumpWriter#folder} has made. */
+    /** Returns a subfolder created by {@link DumpWriter#folder}. */
     public Optional<StoredDump> folder(String name) throws IOException {
         ManifestEntry folder = folders.get(name);
         return folder == null
@@ -272,12 +268,12 @@ public final class StoredDump {
                 : Optional.of(new StoredDump(piece, folder, monitor, job, order));
     }
 
-    /** Of its folders, sorted. */
+    /** Returns the sorted names of the dump's subfolders. */
     public List<String> folderNames() {
         return folders.keySet().stream().sorted().toList();
     }
 
-    /** This folder as an entry of another piece, with the sums of all that is in it. */
+    /** Returns this folder as an entry for another piece, with its recursive byte and file totals. */
     PieceWriter.Contents contentsAs(byte[] name) throws IOException {
         long bytes = files.values().stream().mapToLong(ManifestEntry::size).sum();
         long count = files.size();
@@ -292,22 +288,19 @@ public final class StoredDump {
                 count);
     }
 
-    /** The dump's own folder. */
     ManifestEntry top() {
         return top;
     }
 
-    /** Of a folder at or below {@link #top}, fetched as they are walked. */
+    /** Returns the lazily fetched entries of a folder in this dump. */
     Iterator<ManifestEntry> entries(ManifestEntry folder) throws IOException {
         return piece.entries(folder).iterator();
     }
 
-    /** What the manifest says about the backup that has this dump. */
     RootNotes rootNotes() throws IOException {
         return piece.notes();
     }
 
-    /** When its backup began. */
     long micros() {
         return piece.header().record().backupTimeMicros();
     }
@@ -352,7 +345,7 @@ public final class StoredDump {
         return sparseFile(name).size();
     }
 
-    /** Writes such a disk, in ascending order. */
+    /** Copies a stored disk image to the target, in ascending offset order. */
     public void copyImage(String name, BlockSink target) throws IOException {
         ManifestEntry image = sparseFile(name);
         monitor.countFile();
@@ -378,7 +371,7 @@ public final class StoredDump {
         ByteStreams.exhaust(data); // fails if there is more
     }
 
-    /** A stream, fetched and verified as it is read. It ends only when it was whole. For one thread at a time. */
+    /** Opens a stream that is fetched and verified as it is read, and reaches EOF only if complete. Not thread-safe. */
     public InputStream open(String name) throws JobFailed {
         ManifestEntry file = file(name);
         boolean first = opened.add(name);
@@ -388,7 +381,7 @@ public final class StoredDump {
         return new Content(name, file, first);
     }
 
-    /** One of the files that {@link #entries} gives. */
+    /** Opens a file returned by {@link #entries}. */
     InputStream open(String path, ManifestEntry file) throws JobFailed {
         monitor.countFile();
         return new Content(path, plain(path, file), true);
@@ -399,7 +392,11 @@ public final class StoredDump {
         return new Content(name, file(name), false);
     }
 
-    /** A short stream. @throws JobFailed when it has more than {@code most} bytes */
+    /**
+     * Reads a small stream into memory.
+     *
+     * @throws JobFailed if it is larger than {@code maxBytes}
+     */
     public byte[] bytes(String name, int most) throws IOException {
         if (size(name) > most) {
             throw new JobFailed("Stream '" + name + "' has more than " + most + " bytes");

@@ -51,10 +51,9 @@ public final class StreamBackup {
 
     private final Method.Backup backup;
 
-    /** By named source. */
     private final Map<String, StreamMethod.Dumper> dumpings;
 
-    /** Of each of them, as {@link DumpWriter#ownBytes} or {@link #FAILED}. */
+    /** Each source's {@link DumpWriter#ownBytes}, or {@link #FAILED_SIZE}. */
     private final Map<String, Long> sizes = new HashMap<>();
 
     private final List<PieceReader> earlier = new ArrayList<>();
@@ -82,7 +81,7 @@ public final class StreamBackup {
         };
     }
 
-    /** The backup of several sources, of which the order names some. One that no method can read fails alone. */
+    /** Returns the backup of several sources, some of them dumps. A source without a method fails without affecting the others. */
     public static Method.Transfer ofSeveral(Method.Backup backup, MethodRegistry methods) {
         Map<String, StreamMethod.Dumper> dumpings = new LinkedHashMap<>();
         for (NamedSource named : backup.order().getNamedList()) {
@@ -190,7 +189,7 @@ public final class StreamBackup {
         };
     }
 
-    /** Reads once more where the storage has lost what an earlier dump had. */
+    /** Writes and commits the piece, with one retry if the storage has lost chunks reused from an earlier dump. */
     private static Outcome.Builder commit(
             PieceWriter.Spec piece,
             Method.Backup backup,
@@ -221,7 +220,7 @@ public final class StreamBackup {
                 "The storage lacks chunks that it was sent; check its store, then run the job again");
     }
 
-    /** The outcome with a number for each source, in the order of the input. */
+    /** Adds each source's file count or dump size to the outcome, in input order, and any failure messages. */
     private Outcome.Builder told(Outcome.Builder outcome) {
         Iterator<Long> ofPaths = List.copyOf(outcome.getSourceFilesList()).iterator();
         long ofRoot = outcome.getFilesTotal() - dumpedFiles;
@@ -235,7 +234,7 @@ public final class StreamBackup {
         return failures.isEmpty() ? outcome : outcome.setMessage(String.join(". ", failures));
     }
 
-    /** One folder for each method, with the dumps that are whole. */
+    /** Runs all dumps, and returns one folder per method with those that succeeded. */
     private List<PieceWriter.Contents> dumpAll(PieceWriter writer, JobStorage storage)
             throws IOException {
         passes++;

@@ -8,35 +8,35 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A method whose data is a few streams. Only such a method can be one of a client's several sources.
+ * A method that stores its data as a few streams. Only such methods can be combined with other sources in one backup.
  *
- * <p>{@link #dump} and {@link #load} run while the node waits: they check the identifier, throw {@code RpcErrors.refused} when it is
- * wrong, and touch nothing.
+ * <p>{@link #dump} and {@link #load} run while the node waits. They only validate the identifier, throwing {@code
+ * RpcErrors.refused} if it is invalid.
  */
 public interface StreamMethod extends Method {
-    /** Prepares to read what the input names. */
+    /** Validates a backup's input, and returns the dumper for that source. */
     Dumper dump(Identifier input);
 
-    /** Prepares to write what the output names. */
+    /** Validates a restore's output, and returns the loader for that target. */
     Loader load(Identifier output);
 
-    /** The reading of one source. */
+    /** Dumps one source. */
     interface Dumper {
         /** Adds all streams. After an exception, none of them is kept. */
         void into(DumpWriter dump) throws IOException;
     }
 
-    /** The writing of one target. */
+    /** Loads a dump into one target. */
     interface Loader {
         /**
-         * Writes it; in a {@link StoredDump#dryRun} only checks. An exception fails the job.
+         * Restores the dump or, in a {@link StoredDump#dryRun}, only checks that it can. An exception fails the job.
          *
-         * @return what was done, or would be, for display
+         * @return a summary of what was or would be done, for display
          */
         String from(StoredDump stored) throws IOException;
     }
 
-    /** A method's own parameters of an output, with those that a node adds to any. */
+    /** Returns a method's own restore parameters plus the generic ones that a node may add. */
     static Parameters restoring(List<String> words, List<String> keys) {
         return new Parameters(words, keys)
                 .and(

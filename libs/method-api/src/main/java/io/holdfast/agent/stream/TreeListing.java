@@ -12,7 +12,7 @@ import java.util.TreeMap;
 
 /** The files and folders of a remote tree, in the order of a manifest: depth first, and by name as bytes. Not thread-safe. */
 public final class TreeListing {
-    /** Of a file whose size is known only once it is fetched. */
+    /** The size of a file whose real size is known only once it is fetched. */
     public static final long UNKNOWN_SIZE = -1;
 
     private static final long FOLDER = -2;
@@ -34,7 +34,7 @@ public final class TreeListing {
             return path().substring(path().lastIndexOf('/') + 1).getBytes(StandardCharsets.UTF_8);
         }
 
-        /** 0 in the top folder. */
+        /** Returns the nesting depth; 0 for an item in the top folder. */
         int depth() {
             return (int) path().chars().filter(c -> c == '/').count();
         }
@@ -44,7 +44,7 @@ public final class TreeListing {
     private final JobMonitor monitor;
     private long memory;
 
-    /** @param monitor is told of each name that a backup cannot hold */
+    /** @param monitor receives a warning for each name that cannot be backed up */
     public TreeListing(JobMonitor monitor) {
         this.monitor = monitor;
     }
@@ -82,8 +82,8 @@ public final class TreeListing {
             leaveOut(
                     path,
                     "another file or folder has the same name, and only one is backed up. Rename one of them");
-            // A fetch may get either of two files. Without their sizes and times, it never passes
-            // for unchanged.
+            // A fetch may return either duplicate, so drop size and time: it must never count as
+            // unchanged.
             Item either =
                     new Item(key, UNKNOWN_SIZE, new Timestamp(Instant.now().getEpochSecond(), 0));
             items.put(key, item.isFolder() ? item : first.isFolder() ? first : either);

@@ -12,7 +12,7 @@ public interface TreeSource {
 
     /** Takes fetched files. */
     interface Receiver {
-        /** Reads the next file to its end; empty for one that could not be fetched. */
+        /** Consumes the next file. {@code content} is empty if the file could not be fetched. */
         void next(Optional<InputStream> content) throws IOException;
     }
 }

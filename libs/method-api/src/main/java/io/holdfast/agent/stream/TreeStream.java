@@ -24,7 +24,6 @@ public final class TreeStream extends BlockInputStream {
     private final Deque<Level> levels = new ArrayDeque<>();
     private InputStream content = InputStream.nullInputStream();
 
-    /** Of all that is below a dump's folder. */
     public TreeStream(StoredDump stored) throws IOException {
         this.stored = stored;
         levels.push(new Level("", stored.entries(stored.top())));

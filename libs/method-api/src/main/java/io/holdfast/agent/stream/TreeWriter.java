@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Stores a remote tree as single files. One with the size and time that it had in the previous backup is not fetched. Used once. */
+/**
+ * Stores a remote tree as individual files. Files with the same size and time as in the previous backup are not fetched. Used
+ * once.
+ */
 final class TreeWriter {
     private static final int BATCH_ITEMS = 10_000;
     private static final int BATCH_FILES = 1_000;
@@ -32,7 +35,7 @@ final class TreeWriter {
     /** Servers round times, so a file from just before a backup may have changed since without a new time. */
     private static final long ROUNDING_MICROS = 2_000_000;
 
-    /** @param unchanged its entry in the previous backup */
+    /** @param unchanged the item's entry in the previous backup, if it is unchanged */
     private record Planned(Item item, Optional<ManifestEntry> unchanged) {
         boolean isFetched() {
             return !item.isFolder() && unchanged.isEmpty();
@@ -46,7 +49,7 @@ final class TreeWriter {
     private final TreeSource source;
     private final Optional<StoredDump> before;
 
-    /** For each folder on the way to the item that was planned last, the rest of its entries in the previous backup. */
+    /** The remaining entries in the previous backup of each ancestor folder of the last planned item. */
     private final Deque<PeekingIterator<ManifestEntry>> earlier = new ArrayDeque<>();
 
     private final Deque<Planned> batch = new ArrayDeque<>();
@@ -69,7 +72,7 @@ final class TreeWriter {
         this.before = before;
     }
 
-    /** @return what stands in the top folder */
+    /** Stores the tree, and returns the entries of its top folder. */
     List<Contents> write(TreeListing listing) throws IOException {
         try {
             enter(before.map(StoredDump::top));
@@ -150,7 +153,7 @@ final class TreeWriter {
         writeUnfetched();
     }
 
-    /** After a whole batch has failed, tells files that are always refused from a source that refuses everything. */
+    /** After a whole batch has failed, fetches a known readable file to tell per-file errors from a loss of all access. */
     private void requireAccess() throws IOException {
         if (readable != null) {
             source.fetch(
